@@ -17,8 +17,8 @@ function lineOf(root: string, path: string, name: string): string | undefined {
   return lines.find((line) => line.startsWith(`${name}:`));
 }
 
-describe('a new user', () => {
-  it('is in passwd, shadow and group, has a group of its own and a home', async () => {
+describe('creating a user', () => {
+  it('adds the user to passwd, shadow and group, with a user group and a home directory', async () => {
     using folder = temporaryFolder();
 
     const lines = await apply(
@@ -39,7 +39,7 @@ describe('a new user', () => {
     expect(lstatSync(join(folder.path, 'etc/shadow')).mode & 0o777).toBe(0o600);
   });
 
-  it('of the system, without home and with a primary group', async () => {
+  it('creates a system user with a primary group and no home directory', async () => {
     using folder = temporaryFolder();
 
     await apply(
@@ -64,7 +64,7 @@ describe('a new user', () => {
       '{name: b, passwd: "x\\nroot::"}',
       'line 2: Failed creating user \'b\': invalid passwd: it contains ":" or a line break',
     ],
-  ])('%s is refused', async (user, message) => {
+  ])('rejects the user %s', async (user, message) => {
     using folder = temporaryFolder();
 
     await expect(apply(folder.path, `users: [${user}]\n`)).rejects.toMatchObject({
@@ -74,8 +74,8 @@ describe('a new user', () => {
   });
 });
 
-describe('a user that exists', () => {
-  it('gets a new password and keys, and nothing else', async () => {
+describe('updating an existing user', () => {
+  it('sets the password and SSH keys, and ignores the other fields', async () => {
     using folder = temporaryFolder();
 
     const lines = await apply(
@@ -90,7 +90,7 @@ describe('a user that exists', () => {
 });
 
 describe('SSH keys', () => {
-  it('of one name are replaced, and the file holds the sets of all names', async () => {
+  it('replaces the named key set, and writes all key sets to authorized_keys', async () => {
     using folder = temporaryFolder();
     const keys = 'home/core/.ssh/authorized_keys';
     put(folder.path, `${keys}.d/admin`, 'a1\n');
@@ -102,7 +102,7 @@ describe('SSH keys', () => {
     expect(lstatSync(join(folder.path, keys)).mode & 0o777).toBe(0o600);
   });
 
-  it('have a name that is a file name', () => {
+  it('rejects a key set name that is not a file name', () => {
     using folder = temporaryFolder();
 
     expect(() => rootTarget({ root: folder.path, sshKeyName: '../x' })).toThrow(
@@ -119,7 +119,7 @@ describe('SSH keys', () => {
     ['ssh-rsa 121313dqx1e123e12… user@my_mac', '"121313dqx1e123e12…" is not base64'],
     ['hello', '"hello" is not a key type'],
     ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
-  ])('%s is judged: %s', (key, why) => {
+  ])('validates the key %s (problem: %s)', (key, why) => {
     expect(whyNoKey(key)).toBe(why);
   });
 });

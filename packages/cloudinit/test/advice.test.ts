@@ -7,7 +7,7 @@ import { readBody } from './support/cloud-config.js';
 /** Unit content, quoted for use in flow-style YAML. */
 const unit = JSON.stringify('[Service]\nExecStart=/bin/a\n');
 
-describe('a finding of the original has a hint', () => {
+describe('hints for validator findings', () => {
   it.each([
     ['coreos: {users: [{name: demo}]}\n', '2:10 it belongs at the top level'],
     ['units: []\n', '2:1 it belongs under "coreos:"'],
@@ -52,35 +52,38 @@ describe('a finding of the original has a hint', () => {
       'users:\n  - name: a\n    coreos-ssh-import-github: b\n',
       '4:5 put the keys in ssh-authorized-keys',
     ],
-  ])('%j', (body, words) => {
+  ])('gives a hint for %j', (body, words) => {
     const { findings } = readBody(body);
 
     expect(findings.map(({ line, column, hint }) => `${line}:${column} ${hint}`)).toEqual([words]);
   });
 });
 
-describe('there is no warning about', () => {
+describe('valid configs', () => {
   const etcd2 = 'coreos:\n  units: [{name: etcd2.service, enable: true}]\n  etcd2:\n';
 
   it.each([
     [
-      'usual permissions',
+      'common permissions',
       'write_files: [{path: /a, permissions: 755}, {path: /b, permissions: 0644}]\n',
     ],
-    ['addresses', `${etcd2}    discovery: http://$private_ipv4/a\n    name: a-$public_ipv6\n`],
-    ['texts of their own', 'write_files: [{path: /a, content: "$HOME “x” \\\\"}]\n'],
+    [
+      'address variables',
+      `${etcd2}    discovery: http://$private_ipv4/a\n    name: a-$public_ipv6\n`,
+    ],
+    ['free-form file content', 'write_files: [{path: /a, content: "$HOME “x” \\\\"}]\n'],
     ['password hashes', 'users: [{name: a, passwd: $y$j9T$F5Jx5fExrKuPp53xLKQ..1}]\n'],
     [
-      'a unit that is given in two parts',
+      'a unit that is split across two entries',
       `coreos: {units: [{name: a.service, content: ${unit}}, {name: a.service, command: start}]}\n`,
     ],
-    ['nothing', ''],
-  ])('%s', (_, body) => {
+    ['an empty config', ''],
+  ])('does not warn about %s', (_, body) => {
     expect(readBody(body)).toMatchObject({ findings: [], advice: [] });
   });
 });
 
-describe('what a plan leaves out was told by then, with its place:', () => {
+describe('items that the plan skips', () => {
   it.each([
     'write_files: [{path: /a/, content: a}]',
     'write_files: [{content: a}]',
@@ -91,7 +94,7 @@ describe('what a plan leaves out was told by then, with its place:', () => {
     'coreos: {units: [{name: a/b.service, command: start}]}',
     'coreos: {units: [{name: a.service, drop-ins: [{name: a/b, content: "[Unit]"}]}]}',
     'coreos: {units: [{name: a.service, command: begin}]}',
-  ])('%s', (body) => {
+  ])('reports a finding on the line of %s', (body) => {
     const { config, findings, advice } = readBody(`${body}\n`);
     const failures: unknown[] = [];
 

@@ -6,8 +6,8 @@ import { checkReport } from '../src/check/report.js';
 
 const text = '#cloud-config\nhostname: $name\ncoreos:\n  write-files: []\n  units: [{name: web}]\n';
 
-describe('a check', () => {
-  it('has the findings of the original and advice by place, each matter once', () => {
+describe('checkUserData', () => {
+  it('merges validator findings and advice by position, without duplicates', () => {
     const { kind, isValid, findings } = checkUserData(text);
 
     expect([kind, isValid]).toEqual(['cloud-config', false]);
@@ -26,7 +26,7 @@ describe('a check', () => {
     ['script', false, '#!/bin/sh\n'],
     ['ignition', false, '{"ignition": {"version": "2.0.0"}}'],
     ['empty', false, ''],
-  ])('of %s says %s for %j, and never without a finding', (kind, isValid, given) => {
+  ])('returns kind %s, isValid %s and exactly one finding for %j', (kind, isValid, given) => {
     const check = checkUserData(given);
 
     expect([check.kind, check.isValid]).toEqual([kind, isValid]);
@@ -34,8 +34,8 @@ describe('a check', () => {
   });
 });
 
-describe('the JSON form', () => {
-  it('names each file with what was found in it', () => {
+describe('checkReport', () => {
+  it('lists each file with its findings', () => {
     const files = [
       { file: 'a.yaml', check: checkUserData('#cloud-config\nhostname: a\n') },
       { file: 'b.yaml', check: checkUserData('#cloud-config\nhostnam: a\n') },
@@ -67,7 +67,7 @@ describe('the JSON form', () => {
   });
 });
 
-describe('by the rules of 1.14', () => {
+describe('validation with the rules of release 1.14', () => {
   const old = `#cloud-config
 coreos:
   update: {reboot-strategy: best-effort}
@@ -75,7 +75,7 @@ coreos:
   units: [{name: fleet.service, command: start}]
 `;
 
-  it('best-effort is an error, and etcd, etcd2 and fleet are deprecated', () => {
+  it('rejects the best-effort strategy, and reports fleet as deprecated', () => {
     expect(checkUserData(old).findings).toEqual([]);
     expect(checkUserData(old, { rules: '1.14' })).toMatchObject({
       isValid: false,

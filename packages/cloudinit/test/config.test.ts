@@ -3,7 +3,7 @@ import { parseUserData } from '../src/check/parse.js';
 import { goFloat } from '../src/config/config.js';
 import { readBody } from './support/cloud-config.js';
 
-describe('the kind of user-data', () => {
+describe('detecting the kind of user-data', () => {
   it.each([
     ['', 'empty'],
     ['#!/bin/sh\n', 'script'],
@@ -22,14 +22,14 @@ describe('the kind of user-data', () => {
     ['#cloud-config foo\n', 'error'],
     ['Content-Type: multipart/mixed\n', 'error'],
     ['#include http://x\n', 'error'],
-  ])('%j is %s', (text, kind) => {
+  ])('classifies %j as %s', (text, kind) => {
     expect(parseUserData(text).kind).toBe(kind);
   });
 
   it.each([
-    ['behind a document mark', '---\n#cloud-config\nhostname: a\n'],
-    ['between two of them', '---\r\n\r\n#cloud-config\r\n---\r\nhostname: a\r\n'],
-  ])('is a cloud-config %s, as tools that write YAML leave it', (_, text) => {
+    ['after a document marker', '---\n#cloud-config\nhostname: a\n'],
+    ['between two document markers', '---\r\n\r\n#cloud-config\r\n---\r\nhostname: a\r\n'],
+  ])('accepts a header %s, as YAML serializers write it', (_, text) => {
     expect(parseUserData(text)).toMatchObject({
       kind: 'cloud-config',
       config: { hostname: 'a' },
@@ -38,7 +38,7 @@ describe('the kind of user-data', () => {
     });
   });
 
-  it('names the first line when it is none of them', () => {
+  it('reports an error on line 1 for an unknown kind', () => {
     expect(parseUserData('#include\n').findings).toMatchObject([
       { severity: 'error', line: 1, message: 'must be "#cloud-config" or begin with "#!"' },
     ]);
@@ -49,13 +49,13 @@ describe('the kind of user-data', () => {
     ['# Cloud-Config\nhostname: a\n', 'write exactly #cloud-config, with nothing else on the line'],
     ['hostname: a\n', 'add #cloud-config as the first line'],
     ['#include http://x\n', undefined],
-  ])('says what to do about the header of %j', (text, hint) => {
+  ])('gives the right header hint for %j', (text, hint) => {
     expect(parseUserData(text).findings).toMatchObject([{ line: 1, hint }]);
   });
 });
 
 describe('typed decoding', () => {
-  it('keeps scalars as they are written where text is wanted', () => {
+  it('keeps the source text of scalars in string fields', () => {
     const { config } = readBody(
       'hostname: 0x10\nwrite-files:\n  - {path: a, permissions: 0644, owner: ~}\n' +
         'coreos: {update: {reboot-strategy: off}}\n',
@@ -74,13 +74,16 @@ describe('typed decoding', () => {
     ['|\n      x\n', 'x\n'],
     ['|\n      x\n      ', 'x\n'],
     ['|-\n      x\n', 'x'],
-  ])('ends the text of %j as the file ends, as libyaml does', (content, text) => {
-    const { config } = readBody(`write_files:\n  - path: /a\n    content: ${content}`);
+  ])(
+    'handles the final newline of the block scalar %j at the end of the file like libyaml',
+    (content, text) => {
+      const { config } = readBody(`write_files:\n  - path: /a\n    content: ${content}`);
 
-    expect(config.writeFiles[0]?.content.toString()).toBe(text);
-  });
+      expect(config.writeFiles[0]?.content.toString()).toBe(text);
+    },
+  );
 
-  it('drops what does not fit', () => {
+  it('drops values of the wrong type', () => {
     const { config } = readBody(
       'hostname: [a]\nusers:\n  - core\n  - {name: b, system: "true", groups: a b}\n' +
         'ssh_authorized_keys:\n  - {a: b}\n  - ~\n  - 5\n',
@@ -91,7 +94,7 @@ describe('typed decoding', () => {
     expect(config.sshAuthorizedKeys).toEqual(['', '5']);
   });
 
-  it('takes hyphens for underscores in keys, not in values', () => {
+  it('treats hyphens as underscores in keys, but not in values', () => {
     const { config } = readBody(
       'coreos:\n  units:\n    - {name: a-b.service, drop-ins: [{name: c-d}]}\n',
     );
@@ -99,7 +102,7 @@ describe('typed decoding', () => {
     expect(config.units).toMatchObject([{ name: 'a-b.service', dropIns: [{ name: 'c-d' }] }]);
   });
 
-  it('adds up blocks and lists of a key that comes twice; the last scalar wins', () => {
+  it('merges the maps and lists of a duplicate key, and keeps the last scalar', () => {
     const { config } = readBody(
       'coreos:\n  etcd2: {name: a, debug: on}\n  units: [{name: a}]\n' +
         'hostname: a\ncoreos:\n  etcd2: {name: b}\n  units: [{name: b}]\nhostname: b\n',
@@ -113,7 +116,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('follows aliases and merge keys; own keys win', () => {
+  it('resolves aliases and merge keys, and lets explicit keys override merged ones', () => {
     const { config } = readBody(
       'write_files:\n  - &x {path: /a, owner: root}\n  - {<<: *x, path: /b}\n  - *x\n',
     );
@@ -125,7 +128,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('writes options in the order of the table, without zero values', () => {
+  it('returns options in table order, without zero values', () => {
     const { config } = readBody(
       'coreos:\n  etcd2:\n    wal-dir: w\n    name: n\n    election-timeout: 0x10\n' +
         '    max-wals: 0\n    debug: no\n    cors: ""\n    max-snapshots: 1.9\n',
@@ -139,7 +142,7 @@ describe('typed decoding', () => {
     ]);
   });
 
-  it('has the odd variables of the original', () => {
+  it('uses the irregular variable names of the original', () => {
     const { config } = readBody(
       'coreos:\n  etcd: {snapshot-count: 1}\n  flannel: {interface: eth0, ip-masq: yes}\n' +
         '  locksmith: {window-start: "10:00"}\n  fleet: {engine-reconcile-interval: 2}\n',
@@ -155,7 +158,7 @@ describe('typed decoding', () => {
   });
 });
 
-describe('a float', () => {
+describe('formatGoFloat', () => {
   it.each([
     [0.5, '0.5'],
     [1800, '1800'],
@@ -167,7 +170,7 @@ describe('a float', () => {
     [0.00001, '1e-05'],
     [1e100, '1e+100'],
     [-Infinity, '-Inf'],
-  ])('%s prints as %s', (value, text) => {
+  ])('formats %s as %s', (value, text) => {
     expect(goFloat(value)).toBe(text);
   });
 });

@@ -5,26 +5,29 @@ import { decodeContent } from '../src/read/content.js';
 const packed = gzipSync('hello\n');
 const packedText = packed.toString('base64');
 
-describe('the content of a file', () => {
-  it.each(['base64', 'b64'])('in %s is decoded, line ends left out', (encoding) => {
+describe('decodeContent', () => {
+  it.each(['base64', 'b64'])('decodes %s, ignoring line breaks', (encoding) => {
     expect(decodeContent(Buffer.from('aGVs\r\nbG8K\n'), encoding)).toEqual({
       ok: true,
       bytes: Buffer.from('hello\n'),
     });
   });
 
-  it.each(['gz+base64', 'gzip+base64', 'gz+b64', 'gzip+b64'])('in %s is unpacked', (encoding) => {
-    expect(decodeContent(Buffer.from(packedText), encoding)).toEqual({
-      ok: true,
-      bytes: Buffer.from('hello\n'),
-    });
-  });
+  it.each(['gz+base64', 'gzip+base64', 'gz+b64', 'gzip+b64'])(
+    'decodes and decompresses %s',
+    (encoding) => {
+      expect(decodeContent(Buffer.from(packedText), encoding)).toEqual({
+        ok: true,
+        bytes: Buffer.from('hello\n'),
+      });
+    },
+  );
 
-  it.each(['gz', 'gzip'])('in %s is unpacked from raw bytes', (encoding) => {
+  it.each(['gz', 'gzip'])('decompresses %s from raw bytes', (encoding) => {
     expect(decodeContent(packed, encoding)).toEqual({ ok: true, bytes: Buffer.from('hello\n') });
   });
 
-  it('that was cut gives what is there', () => {
+  it('returns the partial content of a truncated gzip stream', () => {
     const long = Buffer.from('abcdefgh'.repeat(10_000));
     const cut = gzipSync(long, { level: 0 }).subarray(0, 70_000);
 
@@ -40,11 +43,11 @@ describe('the content of a file', () => {
     ['plain text', 'gzip', 'Unable to decode gzip: "gzip: invalid header"'],
     ['', 'gzip', 'Unable to decode gzip: "unexpected EOF"'],
     ['x', 'Base64', 'Unsupported encoding "Base64"'],
-  ])('%j in %s is refused: %s', (text, encoding, reason) => {
+  ])('rejects %j as %s: %s', (text, encoding, reason) => {
     expect(decodeContent(Buffer.from(text), encoding)).toEqual({ ok: false, reason });
   });
 
-  it('of nothing is valid base64', () => {
+  it('accepts empty base64', () => {
     expect(decodeContent(Buffer.alloc(0), 'base64')).toEqual({ ok: true, bytes: Buffer.alloc(0) });
   });
 });

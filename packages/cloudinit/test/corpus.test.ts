@@ -28,7 +28,7 @@ function report(path: string): string {
   return findings.map((one) => `${shown(one, text)}\n`).join('');
 }
 
-it.each(names)('%s', (name) => {
+it.each(names)('reports the expected findings for %s', (name) => {
   const expected = join(folder, `${name}.txt`);
   const found = report(join(folder, `${name}.yaml`));
 
@@ -44,7 +44,7 @@ it('has a case for each rule', () => {
   expect(missing).toEqual(['misplaced-key']);
 });
 
-it('finds nothing in the recipes', () => {
+it('reports no findings for the example recipes', () => {
   const recipes = readdirSync(join(examples, 'recipes'));
 
   expect(recipes.length).toBeGreaterThan(10);

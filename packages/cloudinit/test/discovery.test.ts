@@ -9,7 +9,7 @@ function withValue(value: string): ReturnType<typeof readBody> {
   return readBody(`coreos:\n  etcd2:\n    name: a\n    discovery: ${value}\n${started}`);
 }
 
-describe('a discovery URL', () => {
+describe('discovery URLs', () => {
   it.each([
     'https://discovery.etcd.io/0123456789abcdef0123456789abcdef',
     'https://discovery.etcd.io/60887e46255f4efew37077ccf12b5f06a54a',
@@ -18,7 +18,7 @@ describe('a discovery URL', () => {
     'http://$private_ipv4:2379/v2/keys/_etcd/registry/abc',
     'http://[fe80::1]:2379/v2/keys/abc%20d',
     'http://user:pass@host:2379/abc',
-  ])('%s is taken as it is', (url) => {
+  ])('accepts %s', (url) => {
     const { config, advice } = withValue(url);
 
     expect(config.discovery).toEqual({ kind: 'url', url });
@@ -46,7 +46,7 @@ describe('a discovery URL', () => {
       'this URL creates tokens: use the URL that it returns',
     ],
     ['discovery.etcd.io/abc', 'discovery.etcd.io/abc is not a URL'],
-  ])('%s is not filled in', (value, problem) => {
+  ])('reports %s as not filled in', (value, problem) => {
     const { config, advice } = withValue(value);
 
     expect(config.discovery).toMatchObject({ kind: 'unfilled', problem, line: 5, column: 16 });
@@ -55,28 +55,32 @@ describe('a discovery URL', () => {
   });
 });
 
-describe('without a discovery URL', () => {
+describe('other discovery settings', () => {
   it.each([
-    ['no section', 'hostname: a\n', { kind: 'none' }],
+    ['no etcd2 section', 'hostname: a\n', { kind: 'none' }],
     ['an empty section', 'coreos:\n  etcd2:\n', { kind: 'none' }],
-    ['static', 'coreos: {etcd2: {initial-cluster: "a=http://a:1"}}\n', { kind: 'static' }],
-    ['DNS', 'coreos: {etcd2: {discovery-srv: example.com}}\n', { kind: 'static' }],
     [
-      'nothing of it',
+      'a static member list',
+      'coreos: {etcd2: {initial-cluster: "a=http://a:1"}}\n',
+      { kind: 'static' },
+    ],
+    ['DNS discovery', 'coreos: {etcd2: {discovery-srv: example.com}}\n', { kind: 'static' }],
+    [
+      'no bootstrap setting',
       'coreos:\n  etcd2:\n    proxy: on\n',
       { kind: 'missing', line: 3, column: 3 },
     ],
     [
-      'a comment in its place',
+      'a comment instead of the URL',
       'coreos:\n  etcd2:\n    name: a\n    discovery: #TOKEN\n',
       { kind: 'missing', line: 5, column: 5 },
     ],
     [
-      'a second, empty one',
+      'a second, empty discovery key',
       'coreos: {etcd2: {discovery: http://a/b}}\ncoreos: {etcd2: {discovery: }}\n',
       { kind: 'url', url: 'http://a/b' },
     ],
-  ])('the config has %s', (_, body, discovery) => {
+  ])('classifies a config with %s', (_, body, discovery) => {
     expect(readBody(body).config.discovery).toEqual(discovery);
   });
 

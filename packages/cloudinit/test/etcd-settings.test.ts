@@ -20,8 +20,8 @@ const body = `coreos:
       command: start
 `;
 
-describe('settings of etcd 0.4', () => {
-  it('say with URLs what they said with addresses, and listen everywhere', () => {
+describe('etcd2FromEtcd', () => {
+  it('converts addresses to URLs, and listens on all interfaces', () => {
     expect(converted({ ETCD_ADDR: '10.0.0.1:4001', ETCD_PEER_ADDR: '10.0.0.1:7001' })).toEqual({
       ETCD_ADVERTISE_CLIENT_URLS: 'http://10.0.0.1:4001',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://10.0.0.1:7001',
@@ -30,7 +30,7 @@ describe('settings of etcd 0.4', () => {
     });
   });
 
-  it('keep the port of the address where only a host is bound, and https with certificates', () => {
+  it('uses the port of addr if bind-addr has none, and https if there is a certificate', () => {
     expect(
       converted({
         ETCD_ADDR: '10.0.0.1:5001',
@@ -47,7 +47,7 @@ describe('settings of etcd 0.4', () => {
     });
   });
 
-  it('get new names, lose what is gone, and give way to options of etcd2 among them', () => {
+  it('renames settings, drops obsolete ones, and lets etcd2 options take precedence', () => {
     expect(
       converted({
         ETCD_ADDR: 'a:1',
@@ -69,7 +69,7 @@ describe('settings of etcd 0.4', () => {
 });
 
 describe('a config for etcd 0.4', () => {
-  it('is warned of with a section to paste, which means the same', () => {
+  it('warns and suggests an equivalent etcd2 section to paste', () => {
     const { advice, findings, config } = readBody(body);
 
     expect(findings).toEqual([]);
@@ -99,7 +99,7 @@ describe('a config for etcd 0.4', () => {
     ]);
   });
 
-  it('beside one for etcd2 changes nothing', () => {
+  it('is not translated if there is also an etcd2 section', () => {
     const both = body.replace('  units:', '  etcd2: {name: a, discovery: http://a/b}\n  units:');
 
     const { config, advice } = readBody(both);

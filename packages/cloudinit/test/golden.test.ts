@@ -37,14 +37,14 @@ function expectGolden(file: string, text: string): void {
   expect(text).toBe(readFileSync(path, 'utf8'));
 }
 
-describe.each(['central', 'worker', 'core-01'])("the article's %s.yaml", (name) => {
-  it('gives this plan', () => {
+describe.each(['central', 'worker', 'core-01'])('examples/article/%s.yaml', (name) => {
+  it('produces the expected plan', () => {
     const steps = stepsOf(name);
 
     expectGolden(`${name}.plan.txt`, `${steps.map(stepText).join('\n')}\n`);
   });
 
-  it('renders this tree below a root, and the same tree when applied again', async () => {
+  it('writes the expected file tree under a root, and is idempotent', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
 

@@ -46,7 +46,7 @@ const unit = (text: string): string =>
   `write_files: [{path: /a}]\ncoreos: {units: [{name: a.service, content: ${JSON.stringify(`[Service]\n${text}`)}}]}`;
 
 describe('hostile user-data', () => {
-  it('of random bytes is judged', () => {
+  it('handles random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (bytes, header) => {
         const text = Buffer.from(bytes).toString('utf8');
@@ -56,7 +56,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it('of YAML characters is judged', () => {
+  it('handles random YAML tokens', () => {
     const piece = fc.constantFrom(
       ...'- : ? [ ] { } , # & * ! | > \' " % @ ` ~ << \n \t a b 1 0644 y no &a *a !!binary !!int --- ...'.split(
         ' ',
@@ -75,7 +75,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it("mutated from the article's files is judged", () => {
+  it('handles mutations of the example configs', () => {
     const mutation = fc.record({
       at: fc.nat(),
       cut: fc.nat(12),
@@ -102,11 +102,11 @@ describe('hostile user-data', () => {
   });
 
   it.each([
-    ['lists without end', `a: ${'['.repeat(20_000)}`, '2:104 nested deeper than 100 levels'],
-    ['lists below lists', `a:\n  ${'- '.repeat(20_000)}`, '3:203 nested deeper than 100 levels'],
-    ['maps in maps', '{a: '.repeat(5_000), '2:405 nested deeper than 100 levels'],
+    ['unclosed flow lists', `a: ${'['.repeat(20_000)}`, '2:104 nested deeper than 100 levels'],
+    ['nested block lists', `a:\n  ${'- '.repeat(20_000)}`, '3:203 nested deeper than 100 levels'],
+    ['nested flow maps', '{a: '.repeat(5_000), '2:405 nested deeper than 100 levels'],
     [
-      'maps behind a text of two lines',
+      'nested maps after a two-line scalar',
       `${'{'.repeat(70)}: y{g\n0,${'{'.repeat(60)}`,
       '3:34 nested deeper than 100 levels',
     ],
@@ -118,9 +118,13 @@ describe('hostile user-data', () => {
       ).join('')}`,
       '3:15 more than 100 aliases',
     ],
-    ['a long text', `# ${'x'.repeat(1024 * 1024)}`, '2:1048563 larger than 1 MiB'],
-    ['many values', `a: [${'x,'.repeat(110_000)}]`, '2:199999 more than 100000 keys and values'],
-  ])('of %s is an error that names the limit and its place', (_, body, words) => {
+    ['oversized input', `# ${'x'.repeat(1024 * 1024)}`, '2:1048563 larger than 1 MiB'],
+    [
+      'too many values',
+      `a: [${'x,'.repeat(110_000)}]`,
+      '2:199999 more than 100000 keys and values',
+    ],
+  ])('reports the exceeded limit and its position for %s', (_, body, words) => {
     const data = survive(`#cloud-config\n${body}`);
 
     expect(data.findings.map((one) => `${one.line}:${one.column} ${one.message}`)).toEqual([words]);
@@ -128,37 +132,37 @@ describe('hostile user-data', () => {
   });
 
   it.each([
+    ['thousands of unknown keys', Array.from({ length: 20_000 }, (_, i) => `k${i}: 1`).join('\n')],
+    ['a key repeated thousands of times', 'users: [{name: a}]\n'.repeat(10_000)],
     [
-      'unknown keys by the thousand',
-      Array.from({ length: 20_000 }, (_, i) => `k${i}: 1`).join('\n'),
+      'a value that could cause regex backtracking',
+      `coreos: {locksmith: {window-length: ${'a'.repeat(50_000)}!}}`,
     ],
-    ['a key a thousand times', 'users: [{name: a}]\n'.repeat(10_000)],
-    ['a pattern that backtracks', `coreos: {locksmith: {window-length: ${'a'.repeat(50_000)}!}}`],
     [
-      'a value that ends in blanks but for a letter',
+      'a value with many spaces before its last letter',
       `coreos: {update: {reboot-strategy: "a${blanks}b"}}`,
     ],
-    ['a member with many blanks', `coreos: {etcd2: {initial-cluster: "a=http://b${blanks}c"}}`],
-    ['line ends of an old Mac without text', `${'\r'.repeat(200_000)}hostname: a`],
-    ['a unit with empty lines', unit(`${'\n'.repeat(200_000)}x=1`)],
-    ['a unit with a line that never ends', unit(`ExecStart=/a${'\\\n'.repeat(150_000)}`)],
+    ['a member URL with many spaces', `coreos: {etcd2: {initial-cluster: "a=http://b${blanks}c"}}`],
+    ['many empty lines with CR line endings', `${'\r'.repeat(200_000)}hostname: a`],
+    ['a unit with many empty lines', unit(`${'\n'.repeat(200_000)}x=1`)],
+    ['a unit with many continuation lines', unit(`ExecStart=/a${'\\\n'.repeat(150_000)}`)],
     ['a long key', `${'x'.repeat(1_000)}: 1\n${'coreos'.repeat(150)}: 2`],
-  ])('%s is read without hanging', (_name, body) => {
+  ])('parses %s without hanging', (_name, body) => {
     const data = parseUserData(`#cloud-config\n${body}\n`);
 
     expect(data.kind).toBe('cloud-config');
   });
 
   it.each([
-    ['a line of blanks', `a: |\n${' '.repeat(500_000)}`],
-    ['a line of tildes', '~'.repeat(500_000)],
-    ['a key behind many blanks', `a: b\n a${blanks}x: c`],
-  ])('with %s is judged in one go', (_, text) => {
+    ['a long line of spaces', `a: |\n${' '.repeat(500_000)}`],
+    ['a long line of tildes', '~'.repeat(500_000)],
+    ['a key with many spaces', `a: b\n a${blanks}x: c`],
+  ])('handles %s without hanging', (_, text) => {
     survive(`#cloud-config\n${text}`);
     survive(text);
   });
 
-  it('packed to a bomb does not fill the memory', () => {
+  it('rejects a gzip bomb', () => {
     const bomb = gzipSync(Buffer.alloc(2 * 1024 * 1024));
 
     expect(() => userDataText(bomb)).toThrow(
@@ -169,7 +173,7 @@ describe('hostile user-data', () => {
     );
   });
 
-  it('whose files are bombs gets as many of them as the limit allows', () => {
+  it('decompresses files only until their shared size limit is reached', () => {
     const packed = gzipSync(Buffer.alloc(40 * 1024 * 1024)).toString('base64');
     const file = (name: string, content: string): string =>
       `  - {path: /${name}, encoding: gzip+base64, content: ${content}}\n`;

@@ -12,8 +12,8 @@ const key = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2E= ${name}`;
 const list = (...names: readonly string[]): string =>
   JSON.stringify(names.map((name, id) => ({ id, key: key(name) })));
 
-describe('keys of others', () => {
-  it('are fetched, each set under its own name, and one that fails costs no other', async () => {
+describe('SSH key imports', () => {
+  it('stores each import in its own key set, and continues after a failed import', async () => {
     using folder = temporaryFolder();
     await using service = await localService({
       '/users/ann/keys': list('ann1', 'ann2'),
@@ -57,7 +57,7 @@ describe('keys of others', () => {
     expect(service.asked.at(-1)).toBe('/users/ann/keys');
   });
 
-  it('come from URLs whose passwords nobody is told', async () => {
+  it('omits URL passwords from log messages', async () => {
     using folder = temporaryFolder();
     await using service = await localService({
       '/user-data': '#cloud-config\nusers:\n  - nam: one\n',
@@ -83,7 +83,7 @@ describe('keys of others', () => {
     expect(fromFile.stderr + fromUrl.stderr.replace(/^ .*$/gm, '')).not.toContain('eim');
   });
 
-  it('of a user that cannot be made are not asked for', async () => {
+  it('does not fetch keys for a user that could not be created', async () => {
     using folder = temporaryFolder();
     await using service = await localService({});
     const file = put(
@@ -98,7 +98,7 @@ describe('keys of others', () => {
     expect(service.asked).toEqual([]);
   });
 
-  it('are a problem where nobody can fetch them', async () => {
+  it('reports a problem if no fetchKeys function is given', async () => {
     using folder = temporaryFolder();
     const steps = planBody('users: [{name: a, coreos-ssh-import-github: b}]\n');
 

@@ -11,8 +11,8 @@ const mebibyte = 1024 * 1024;
 const configOf = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');
 const tooLarge = configOf(mebibyte + 1);
 
-describe('user-data', () => {
-  it('in a file may have exactly 1 MiB', async () => {
+describe('user-data size limit', () => {
+  it('accepts a file of exactly 1 MiB, and rejects a larger one', async () => {
     using folder = temporaryFolder();
     const fits = put(folder.path, 'a.yaml', configOf(mebibyte));
     const large = put(folder.path, 'b.yaml', tooLarge);
@@ -30,7 +30,7 @@ describe('user-data', () => {
   it.each([
     ['-from-configdrive=@', 'openstack/latest/user_data'],
     ['-from-waagent=@', 'CustomData'],
-  ])('of %s is refused above 1 MiB', async (flag, path) => {
+  ])('rejects more than 1 MiB from %s', async (flag, path) => {
     const { code, stderr } = await applyOn({ [path]: tooLarge, provisioned: '' }, flag);
 
     expect(stderr).toContain(`@/${path}: larger than the limit of 1 MiB`);
@@ -40,7 +40,7 @@ describe('user-data', () => {
   it.each([
     ['-from-url', ''],
     ['-from-ec2-metadata', '2009-04-04/user-data'],
-  ])('of %s is refused above 1 MiB, without retries', async (flag, path) => {
+  ])('rejects more than 1 MiB from %s, without retrying', async (flag, path) => {
     await using service = await localService((asked) => (asked === `/${path}` ? tooLarge : ''));
     const machine = machineAt('/nonexistent');
 
@@ -55,7 +55,7 @@ describe('user-data', () => {
     expect(code).toBe(1);
   });
 
-  it('in an OVF environment is not unpacked beyond 1 MiB', async () => {
+  it('does not decompress more than 1 MiB from an OVF environment', async () => {
     const property = (key: string, value: string): string =>
       `<Property key="guestinfo.coreos.config.${key}" value="${value}"/>`;
     const data = property('data', gzipSync(tooLarge).toString('base64'));
@@ -72,7 +72,7 @@ it.each([
   ['-from-configdrive=@', 'openstack/latest/meta_data.json'],
   ['-from-waagent=@', 'SharedConfig.xml'],
   ['-from-vmware-ovf-env=@/ovf.xml', 'ovf.xml'],
-])('metadata of %s is refused above 4 MiB', async (flag, path) => {
+])('rejects more than 4 MiB of metadata from %s', async (flag, path) => {
   const { code, stderr } = await applyOn(
     { [path]: ' '.repeat(4 * mebibyte + 1), provisioned: '' },
     flag,
@@ -82,7 +82,7 @@ it.each([
   expect(code).toBe(1);
 });
 
-it('a finding in a very long line shows only its surroundings', () => {
+it('shows only an excerpt around a finding in a very long line', () => {
   const padding = 'x'.repeat(5_000);
   const text = `#cloud-config\n{hostname: ${padding}, wrong: 1, manage_etc_hosts: ${padding}}\n`;
 

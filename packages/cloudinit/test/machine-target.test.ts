@@ -46,8 +46,8 @@ async function apply(
 
 const start = (unit: string): string => `coreos: {units: [{name: ${unit}, command: start}]}\n`;
 
-describe('the host name', () => {
-  it('is set in the kernel and kept in /etc/hostname', async () => {
+describe('hostname', () => {
+  it("sets the kernel's hostname and writes /etc/hostname", async () => {
     using folder = temporaryFolder();
 
     const { ran } = await apply('hostname: core-01\n', {}, folder.path);
@@ -56,14 +56,14 @@ describe('the host name', () => {
     expect(textOf(folder.path, 'etc/hostname')).toBe('core-01\n');
   });
 
-  it('that the kernel has already is not set again: in a container nobody may', async () => {
+  it('does not set an unchanged hostname, which would fail in a container', async () => {
     const { ran, report } = await apply('hostname: now\n');
 
     expect(ran).toEqual([]);
     expect(report?.lines).toEqual(['Set hostname to now']);
   });
 
-  it('that the kernel refuses ends the run', async () => {
+  it('aborts if the hostname cannot be set', async () => {
     const refused = { code: 1, output: 'hostname: you must be root\n' };
 
     const { error } = await apply('hostname: n\nwrite_files: [{path: /a}]\n', {
@@ -75,7 +75,7 @@ describe('the host name', () => {
 });
 
 describe('units', () => {
-  it('are enabled without a reload, reloaded once, then started in their order', async () => {
+  it('enables units without reloading, reloads once, then runs their commands in order', async () => {
     const units =
       'coreos:\n  units:\n' +
       '    - {name: a.service, enable: true, content: "[Service]", command: start}\n' +
@@ -98,7 +98,7 @@ describe('units', () => {
     ]);
   });
 
-  it('are not reloaded where systemd found them as they are when it started', async () => {
+  it('skips daemon-reload if no unit file has changed since systemd started', async () => {
     using folder = temporaryFolder();
     const body = 'coreos: {units: [{name: a.service, content: "[Service]", command: start}]}\n';
     const socket = put(folder.path, 'run/systemd/private', '');
@@ -123,7 +123,7 @@ describe('units', () => {
     ['dependency', "A dependency job for a.service failed. See 'journalctl -xe' for details.\n"],
     ['canceled', 'Job for a.service canceled.\n'],
     ['timeout', 'Job for a.service timed out.\n'],
-  ])('whose job ends with %s do not end the run', async (result, output) => {
+  ])('continues after a job with the result %s', async (result, output) => {
     const body =
       'coreos: {units: [{name: a.service, command: start}, {name: b.service, command: start}]}\n';
 
@@ -138,13 +138,13 @@ describe('units', () => {
   it.each([
     [5, 'Failed to start a.service: Unit a.service not found.\n'],
     [1, 'Failed to start a.service: Unit a.service is masked.\n'],
-  ])('that cannot be asked for end it, as in the original (exit code %d)', async (code, output) => {
+  ])('aborts like the original if a job cannot be queued (exit code %d)', async (code, output) => {
     const { error } = await apply(start('a.service'), { 'systemctl start': { code, output } });
 
     expect(error).toBe(`"start" on "a.service" failed: ${output.trim()}`);
   });
 
-  it('end the run where systemd cannot read them anew', async () => {
+  it('aborts if daemon-reload fails', async () => {
     const output = 'Failed to reload daemon: Connection timed out\n';
 
     const { error } = await apply('coreos: {units: [{name: a.service, content: "[Service]"}]}\n', {
@@ -154,7 +154,7 @@ describe('units', () => {
     expect(error).toBe(`systemd daemon-reload failed: ${output.trim()}`);
   });
 
-  it('that cannot be enabled are a problem and no more', async () => {
+  it('only reports a problem if a unit cannot be enabled', async () => {
     const output = 'Failed to enable unit: Unit file a.service does not exist.\n';
 
     const { report } = await apply('coreos: {units: [{name: a.service, enable: true}]}\n', {
@@ -171,7 +171,7 @@ describe('users', () => {
     '    no_create_home: true\n    primary_group: users\n    groups: [sudo, docker]\n' +
     '    no_user_group: true\n    system: true\n    no_log_init: true\n    shell: /bin/sh\n';
 
-  it("are made by useradd, with the original's words in its order", async () => {
+  it('runs useradd with the same arguments in the same order as the original', async () => {
     const { ran } = await apply(everything, { 'id -u': { code: 1, output: '' } });
 
     expect(ran).toEqual([
@@ -182,7 +182,7 @@ describe('users', () => {
     ]);
   });
 
-  it('that exist get their password, on stdin, and nothing else', async () => {
+  it('only sets the password of an existing user, and passes it on stdin', async () => {
     const { ran, inputs, report } = await apply(everything);
 
     expect(ran).toEqual(['id -u -- elroy', '/usr/sbin/chpasswd -e']);
@@ -190,7 +190,7 @@ describe('users', () => {
     expect(report?.lines).toEqual(["User 'elroy' exists, ignoring creation-time fields"]);
   });
 
-  it('get no password with a second line, which would be that of another user', async () => {
+  it("rejects a password with a newline, which could set another user's password", async () => {
     const body = 'users:\n  - name: elroy\n    passwd: "a\\nroot:b"\n';
 
     const { error, ran } = await apply(body);
@@ -199,7 +199,7 @@ describe('users', () => {
     expect(ran).toEqual([]);
   });
 
-  it('that cannot be made end the run with the reason and the line', async () => {
+  it('aborts with the reason and the config line if useradd fails', async () => {
     const output = "useradd: group 'no' does not exist\n";
 
     const { error } = await apply('users: [{name: e, groups: [no]}]\n', {
@@ -210,7 +210,7 @@ describe('users', () => {
     expect(error).toBe(`line 2: creating user 'e' failed: ${output.trim()}`);
   });
 
-  it.runIf(process.getuid?.() === 0)('own the keys that are put into their home', async () => {
+  it.runIf(process.getuid?.() === 0)('makes the user the owner of the SSH key files', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'etc/passwd', 'core:x:500:501::/home/core:/bin/bash\n');
     chmodSync(folder.path, 0o755);

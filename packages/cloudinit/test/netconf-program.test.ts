@@ -18,7 +18,7 @@ function writeDrive(folder: string, network: string): string {
   return drive;
 }
 
-it('the network of a config drive is written with the cloud-config', async () => {
+it('applies the network configuration of a config drive together with its cloud-config', async () => {
   using folder = temporaryFolder();
   const drive = writeDrive(folder.path, 'iface eth0 inet dhcp\n');
   const root = join(folder.path, 'root');
@@ -34,7 +34,7 @@ it('the network of a config drive is written with the cloud-config', async () =>
   expect(stderr).toContain('run: ip link set dev eth0 down\n');
 });
 
-it('a network that cannot be read leaves the machine as it is', async () => {
+it('changes nothing if the network configuration is invalid or missing', async () => {
   using folder = temporaryFolder();
   const drive = writeDrive(folder.path, 'iface eth0 inet ppp\n');
   const root = join(folder.path, 'root');

@@ -105,7 +105,7 @@ module: bonding miimon=100 mode=4
 `,
   ],
   [
-    'what the machine does not get',
+    'unsupported options',
     'debian',
     `iface eth0.5 inet static
 address 10.0.0.1
@@ -138,14 +138,14 @@ problem: VLAN eth0.5 has no parent interface: specify one with vlan_raw_device
 `,
   ],
   [
-    'no interface',
+    'a file without interfaces',
     'debian',
     '\n# nothing\n',
     `down: 
 `,
   ],
   [
-    'cards that are known by their MAC address',
+    'network cards identified by MAC address',
     'digitalocean',
     {
       dns: { nameservers: ['192.0.2.53'] },
@@ -201,7 +201,7 @@ down:
 `,
   ],
   [
-    'a bond of all cards',
+    'a bond of all network cards',
     'packet',
     {
       hostname: 'node',
@@ -296,7 +296,7 @@ module: bonding DownDelaySec=.2 LACPTransmitRate=fast MIIMonitorSec=.2 Mode=802.
 `,
   ],
   [
-    'interfaces up to the first gap',
+    'interfaces up to the first gap in their numbering',
     'vmware',
     {
       'dns.server.0': '192.0.2.53',
@@ -341,7 +341,7 @@ down: ens192
 ];
 
 describe('convertNetconf', () => {
-  it.each(documents)('makes units of %s (%s)', (_name, converter, network, text) => {
+  it.each(documents)('converts %s (%s)', (_name, converter, network, text) => {
     expect(shown(converter, network)).toBe(text);
   });
 
@@ -426,13 +426,13 @@ describe('convertNetconf', () => {
       { 'interface.0.dhcp': 'yes', 'interface.0.name': 'a\n[Route]' },
       'invalid characters in "Name=a\\n[Route]"',
     ],
-  ])('refuses what is wrong for %s: %j', (converter, network, message) => {
+  ])('rejects invalid %s input: %j', (converter, network, message) => {
     expect(() => convertNetconf(converter, network)).toThrow(
       expect.objectContaining({ code: 'E_NETCONF', message }),
     );
   });
 
-  it('gives files or an error of its own for any input', () => {
+  it('returns files or throws a CloudinitError for any input', () => {
     const words = fc.constantFrom(
       ...'auto iface inet static dhcp manual address netmask gateway 10.0.0.1 255.0.0.0 fe80::1'.split(
         ' ',

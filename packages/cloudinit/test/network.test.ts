@@ -40,7 +40,7 @@ function machine(
   return { target: machineTarget({ root, run }), ran };
 }
 
-it('interfaces that exist go down and modules are loaded, then the units are written', async () => {
+it('takes existing interfaces down and loads modules before writing the units', async () => {
   using folder = temporaryFolder();
   const { target, ran } = machine(folder.path, ['class/net/eth0', 'class/net/bond0']);
 
@@ -66,7 +66,7 @@ it('interfaces that exist go down and modules are loaded, then the units are wri
   expect(problems).toEqual(['interface vlan7: "gateway none" is not supported and is ignored']);
 });
 
-it('an interface that stays up costs nothing else, and a module that is there is left', async () => {
+it('continues if an interface cannot be taken down, and skips modules that are already loaded', async () => {
   using folder = temporaryFolder();
   const there = ['class/net/eth0', 'module/8021q', 'module/bonding'];
   const { target, ran } = machine(folder.path, there, (line) =>
@@ -80,7 +80,7 @@ it('an interface that stays up costs nothing else, and a module that is there is
   expect(existsSync(join(folder.path, 'run/systemd/network/02-eth0.network'))).toBe(true);
 });
 
-it('a module that cannot be loaded is an error', async () => {
+it('fails if a kernel module cannot be loaded', async () => {
   using folder = temporaryFolder();
   const { target } = machine(folder.path, [], (line) =>
     line.startsWith('modprobe') ? { code: 1, output: 'no such module' } : undefined,
@@ -94,7 +94,7 @@ it('a module that cannot be loaded is an error', async () => {
   );
 });
 
-it('below a folder the units are written, and the rest is said', async () => {
+it('writes the units under -root, and logs the commands to run on the machine', async () => {
   using folder = temporaryFolder();
 
   const { lines } = await apply(rootTarget({ root: folder.path }));
@@ -108,7 +108,7 @@ it('below a folder the units are written, and the rest is said', async () => {
   expect(existsSync(join(folder.path, 'run/systemd/network/00-vlan7.network'))).toBe(true);
 });
 
-it('a provider that says nothing changes nothing', () => {
+it('adds no steps for an empty network configuration', () => {
   const network = convertNetconf('debian', '');
 
   expect(planCloudConfig(emptyConfig(), {}, { network })).toEqual(

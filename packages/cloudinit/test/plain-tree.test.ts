@@ -79,8 +79,8 @@ const slippedText = fc.tuple(text, slip).map(([whole, place]) => {
   return whole.slice(0, at) + piece + whole.slice(at + length);
 });
 
-describe('a text in the common form', () => {
-  it('is read as the library reads it', () => {
+describe('readFastTree', () => {
+  it('produces the same tree as the YAML library', () => {
     const runs = Number(process.env['CORRAL_RUNS'] ?? 3_000);
     let taken = 0;
 
@@ -92,7 +92,7 @@ describe('a text in the common form', () => {
     expect(taken).toBeGreaterThan(runs / 10);
   });
 
-  it('is that of most cloud-configs', () => {
+  it('supports most of the example cloud-configs', () => {
     const taken = files.filter((file) => isReadAlike(readFileSync(file, 'utf8')));
 
     expect(taken.length).toBeGreaterThan(files.length / 2);

@@ -16,8 +16,8 @@ function short(steps: readonly Step[]): string[] {
   });
 }
 
-describe('an item that cannot be done', () => {
-  it('does not cost the others when somebody takes it', () => {
+describe('items that can fail', () => {
+  it('reports each invalid item to onFailure, and plans the others', () => {
     const { config } = readBody(
       'manage_etc_hosts: true\nwrite_files:\n' +
         '  - {content: a}\n  - {path: /b, encoding: rot}\n  - {path: /c, permissions: x}\n' +
@@ -49,7 +49,7 @@ describe('an item that cannot be done', () => {
     ]);
   });
 
-  it('holds nothing up, when it is keys to import', () => {
+  it('imports SSH keys last, so that they delay nothing else', () => {
     const steps = planBody(
       'hostname: h\nusers:\n  - name: a\n    coreos-ssh-import-github: b\n' +
         'coreos: {units: [{name: a.service, command: start}]}\n',
@@ -65,8 +65,8 @@ describe('an item that cannot be done', () => {
   });
 });
 
-describe('a plan', () => {
-  it('places all units, reloads once, restarts the network, then runs commands in order', () => {
+describe('planCloudConfig', () => {
+  it('installs all units, reloads once, restarts the network, then runs commands in order', () => {
     const steps = planBody(
       'coreos:\n  units:\n' +
         '    - {name: b.service, content: x, command: start, drop-ins: [{name: 1.conf, content: y}]}\n' +
@@ -90,7 +90,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('does nothing for a drop-in without name or content, and does not reload', () => {
+  it('skips drop-ins without a name or content, and does not reload', () => {
     const steps = planBody(
       'coreos:\n  units:\n    - {name: a.service, drop-ins: [{name: x}, {content: y}]}\n',
     );
@@ -98,7 +98,7 @@ describe('a plan', () => {
     expect(short(steps)).toEqual([]);
   });
 
-  it('masks after the implicit unmask when updates are off, and stops the daemon last', () => {
+  it("masks locksmithd if the reboot strategy is off, and stops it after the user's commands", () => {
     const steps = planBody(
       'coreos:\n  update: {reboot-strategy: off, group: beta}\n  units: [{name: x.service, command: start}]\n',
     );
@@ -112,7 +112,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('keeps the lower nine bits of permissions, read in base 8 with or without a zero', () => {
+  it('parses permissions as octal with or without a leading zero, and keeps the low nine bits', () => {
     const steps = planBody(
       'write_files:\n  - {path: /a, permissions: 744}\n  - {path: b/../c, permissions: "04755"}\n  - {path: /d}\n',
     );
@@ -120,7 +120,7 @@ describe('a plan', () => {
     expect(short(steps)).toEqual(['file /a 744', 'file /c 755', 'file /d 644']);
   });
 
-  it('leaves /etc/environment to the user who wrote it', () => {
+  it('does not update /etc/environment if write_files contains it', () => {
     const body = 'write_files: [{path: /etc/./environment, content: a}]\n';
 
     const steps = planBody(body, { privateIpv4: '10.0.0.1' });
@@ -128,7 +128,7 @@ describe('a plan', () => {
     expect(steps.some(({ kind }) => kind === 'environment')).toBe(false);
   });
 
-  it('renders flannel without an end of line and oem with all five lines', () => {
+  it('writes the flannel options without a final newline, and oem-release with all five lines', () => {
     const steps = planBody(
       'coreos:\n  flannel: {etcd-prefix: /x, interface: eth0}\n  oem: {id: a, name: \'b "c"\'}\n',
     );
@@ -172,7 +172,7 @@ describe('a plan', () => {
       'coreos:\n  units:\n    - {name: a.service, drop-ins: [{name: ../x, content: y}]}',
       'line 4: unit "a.service": the drop-in "../x" needs a file name without "/"',
     ],
-  ])('of %s is refused', (body, message) => {
+  ])('rejects %s', (body, message) => {
     const refusal = expect.objectContaining({ code: 'E_APPLY', message }) as Error;
     expect(() => planBody(`${body}\n`)).toThrow(refusal);
   });

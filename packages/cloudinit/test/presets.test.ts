@@ -19,18 +19,18 @@ it.each([
   ['azure', ['from-waagent=/var/lib/waagent']],
   ['cloudsigma', ['from-cloudsigma-metadata=true']],
   ['packet', ['from-packet-metadata=https://metadata.packet.net/']],
-])('-oem=%s stands for %j', (name, sources) => {
+])('expands -oem=%s to %j', (name, sources) => {
   expect(sourcesOf(`-oem=${name}`)).toEqual(sources);
 });
 
-it('a preset counts more than a flag beside it, and leaves others alone', () => {
+it('lets a preset override the flags that it sets, and keeps the others', () => {
   expect(sourcesOf('-oem=azure', '-from-waagent=/mine', '-from-file=/f')).toEqual([
     'from-file=/f',
     'from-waagent=/var/lib/waagent',
   ]);
 });
 
-it('-from-metadata-service is the old name of one address', () => {
+it('treats -from-metadata-service as -from-ec2-metadata with the default address', () => {
   expect(sourcesOf('-from-metadata-service')).toEqual([
     'from-ec2-metadata=http://169.254.169.254/',
   ]);

@@ -26,7 +26,7 @@ async function withFile(
 const validate = (file: string): string[] => ['-validate', '-from-file', file];
 const apply = (file: string, root: string): string[] => ['-from-file', file, '-root', root];
 
-describe('the command line', () => {
+describe('command line', () => {
   it.each([
     [['-version'], 0, 'coreos-cloudinit 1.9.3\n', ''],
     [['--version=true', '--convert-netconf=bad'], 0, 'coreos-cloudinit 1.9.3\n', ''],
@@ -42,7 +42,7 @@ describe('the command line', () => {
     [['-from-file=x', '-rules=2'], 2, '', 'invalid value "2" for -rules: 1.9.3 or 1.14\n'],
     [['-h'], 0, '', 'Usage of coreos-cloudinit:'],
     [['-from-file=/nonexistent/x', '-validate'], 1, '', 'Failed fetching user-data: ENOENT'],
-  ])('%j ends with %d', async (words, code, stdout, stderr) => {
+  ])('handles %j and exits with %d', async (words, code, stdout, stderr) => {
     const result = await run(words);
 
     expect(result.code).toBe(code);
@@ -53,7 +53,7 @@ describe('the command line', () => {
 
 describe('-validate', () => {
   it.each(['central', 'worker', 'core-01'])(
-    "has nothing to say about the article's %s.yaml",
+    'reports nothing for examples/article/%s.yaml',
     async (name) => {
       expect(await run(['--validate', `--from-file=${article}/${name}.yaml`])).toEqual({
         code: 0,
@@ -63,7 +63,7 @@ describe('-validate', () => {
     },
   );
 
-  it("prints the original's lines; one entry is enough to fail", async () => {
+  it("prints findings in the original's format, and fails on any finding", async () => {
     const { code, stderr } = await withFile(
       '#cloud-config\ncoreos:\n  write-files: []\n',
       (file) => ['-validate', '-ignore-failure', `-from-file=${file}`],
@@ -77,7 +77,7 @@ describe('-validate', () => {
     ]);
   });
 
-  it('adds the line 0 of the original to an error of syntax, and not to its picture', async () => {
+  it("adds the original's line 0 warning to a syntax error in the reference report only", async () => {
     const text = '#cloud-config\nhostname: a: b\n';
 
     const reference = await withFile(text, (file) => [...validate(file), '-report=reference']);
@@ -92,7 +92,7 @@ describe('-validate', () => {
     expect([reference.code, pretty.code]).toEqual([1, 1]);
   });
 
-  it('shows people one of many equal mistakes, and says where the others are', async () => {
+  it('collapses more than 20 identical findings in the pretty report, and lists their lines', async () => {
     const pretty = async (count: number): Promise<string> => {
       const users = `${'  - name: a\n    shel: b\n'.repeat(count)}    sudo: c\n`;
       const text = `#cloud-config\nshel: a\nusers:\n${users}`;
@@ -121,7 +121,7 @@ describe('-validate', () => {
     );
   });
 
-  it('follows the rules of the last release where it is told to', async () => {
+  it('applies the rules of release 1.14 with -rules=1.14', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    name: a\n';
 
     const usual = await withFile(text, validate);
@@ -134,7 +134,7 @@ describe('-validate', () => {
     ]);
   });
 
-  it('unpacks gzip first', async () => {
+  it('decompresses gzip before validating', async () => {
     const packed = gzipSync('#cloud-config\nhostnam: a\n');
     const { code, stderr } = await withFile(packed, validate);
 
@@ -142,7 +142,7 @@ describe('-validate', () => {
     expect(code).toBe(1);
   });
 
-  it('fails for a gzip that is damaged', async () => {
+  it('fails on corrupt gzip data', async () => {
     const { code, stderr } = await withFile(Buffer.from([0x1f, 0x8b, 0]), validate);
 
     expect(stderr).toContain('Failed decompressing user-data from datasource: ');
@@ -150,16 +150,16 @@ describe('-validate', () => {
   });
 });
 
-describe('a file as editors save it', () => {
+describe('file encodings', () => {
   const text = '#cloud-config\nhostname: a1\nwrite_files:\n  - path: /m\n    content: "Grüße\\n"\n';
 
   it.each([
     ['a byte-order mark', Buffer.from(`\uFEFF${text}`)],
-    ['UTF-16', Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['the line ends of an old Mac', Buffer.from(text.replaceAll('\n', '\r'))],
-    ['a document mark in front', Buffer.from(`---\n${text}`)],
-    ['gzip around UTF-16 of Windows', gzipSync(utf16OfWindows(text))],
-  ])('with %s gives what the clean file gives', async (_, bytes) => {
+    ['UTF-16 encoding', Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['CR line endings', Buffer.from(text.replaceAll('\n', '\r'))],
+    ['a leading document marker', Buffer.from(`---\n${text}`)],
+    ['gzipped UTF-16 and CRLF line endings', gzipSync(utf16OfWindows(text))],
+  ])('applies a file with %s like a plain file', async (_, bytes) => {
     const clean = await withFile(text, apply);
 
     const result = await withFile(bytes, apply);
@@ -168,7 +168,7 @@ describe('a file as editors save it', () => {
     expect(result).toEqual(clean);
   });
 
-  it('in Latin-1 is refused with its place, and nothing is written', async () => {
+  it('rejects Latin-1 with the position of the invalid byte, and writes nothing', async () => {
     const bytes = Buffer.from(text, 'latin1');
 
     const validated = await withFile(bytes, validate);
@@ -188,8 +188,8 @@ function utf16OfWindows(text: string): Buffer {
   return Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le');
 }
 
-describe('applying', () => {
-  it('registers SSH keys under the name that is given', async () => {
+describe('applying user-data', () => {
+  it('stores SSH keys under the name given by -ssh-key-name', async () => {
     const { tree } = await withFile('#cloud-config\nssh_authorized_keys: [k]\n', (file, root) => [
       ...apply(file, root),
       '-ssh-key-name=mine',
@@ -198,7 +198,7 @@ describe('applying', () => {
     expect(tree).toContain('/home/core/.ssh/authorized_keys.d/mine 600\nk\n');
   });
 
-  it('substitutes addresses, and warns of those that it does not have', async () => {
+  it('substitutes addresses, and warns about variables without a value', async () => {
     const text = '#cloud-config\nhostname: a-$private_ipv4-$public_ipv4\n';
     const { stderr, tree } = await withFile(text, apply);
 
@@ -223,22 +223,27 @@ describe('applying', () => {
     ],
     ['{"ignitionVersion":1}', [], 0, 'Detected an Ignition config. Exiting...'],
     ['', [], 0, ''],
-  ])('%j with %j ends with %d', async (text, words, code, stdout) => {
-    const result = await withFile(text, (file, root) => [...words, ...apply(file, root)]);
+  ])(
+    'handles the user-data %j with the flags %j and exits with %d',
+    async (text, words, code, stdout) => {
+      const result = await withFile(text, (file, root) => [...words, ...apply(file, root)]);
 
-    expect(result.code).toBe(code);
-    expect(result.stdout.startsWith(stdout) && (stdout !== '' || result.stdout === '')).toBe(true);
-    expect(result.tree.includes('COREOS_PRIVATE_IPV4')).toBe(!text.startsWith('{'));
-  });
+      expect(result.code).toBe(code);
+      expect(result.stdout.startsWith(stdout) && (stdout !== '' || result.stdout === '')).toBe(
+        true,
+      );
+      expect(result.tree.includes('COREOS_PRIVATE_IPV4')).toBe(!text.startsWith('{'));
+    },
+  );
 
-  it('changes no machine that is no CoreOS node', async () => {
+  it('refuses to change a machine that is not a CoreOS node', async () => {
     const { code, stderr } = await withFile('#cloud-config\n', (file) => ['-from-file', file]);
 
     expect(stderr).toContain('specify a directory with -root=DIR');
     expect(code).toBe(1);
   });
 
-  it('applies all that it can, says what failed, and ends with 1', async () => {
+  it('applies all valid items, logs the failures, and exits with 1', async () => {
     const { code, stderr, tree } = await withFile(
       '#cloud-config\nusers:\n  - {name: b, groups: [nope], ssh-authorized-keys: [k]}\n' +
         '  - {name: c}\nwrite_files:\n  - {path: /f, content: "x\\n"}\n  - {path: /f/a}\n' +
@@ -257,7 +262,7 @@ describe('applying', () => {
     expect(tree).not.toContain('/home/b');
   });
 
-  it('prints findings and applies all the same', async () => {
+  it('prints findings and still applies the config', async () => {
     const { code, stderr, tree } = await withFile('#cloud-config\nbogus: 1\nhostname: a\n', apply);
 
     expect(code).toBe(0);
@@ -266,7 +271,7 @@ describe('applying', () => {
   });
 });
 
-it('is what the built program is: streams, addresses, exit code', async () => {
+it('produces the same output and exit codes in the built binary as in-process', async () => {
   using folder = temporaryFolder();
   const text = '#cloud-config\nhostname: a-$private_ipv4\nbogus: 1\n';
   const file = put(folder.path, 'user-data', text);
@@ -293,18 +298,15 @@ it('is what the built program is: streams, addresses, exit code', async () => {
   expect(treeText(join(folder.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
 });
 
-it.each(['reference', 'pretty'])(
-  'control characters do nothing to a terminal (%s)',
-  async (form) => {
-    using folder = temporaryFolder();
-    const body = 'hostname: "a\\e[2J\\nb"\n"\\e]0;title\\a": 1\n';
-    const file = put(folder.path, 'user-data', `#cloud-config\n${body}`);
+it.each(['reference', 'pretty'])('escapes control characters in the %s report', async (form) => {
+  using folder = temporaryFolder();
+  const body = 'hostname: "a\\e[2J\\nb"\n"\\e]0;title\\a": 1\n';
+  const file = put(folder.path, 'user-data', `#cloud-config\n${body}`);
 
-    const root = `-root=${join(folder.path, 'root')}`;
-    const { stderr } = await run([`-from-file=${file}`, root, `-report=${form}`]);
+  const root = `-root=${join(folder.path, 'root')}`;
+  const { stderr } = await run([`-from-file=${file}`, root, `-report=${form}`]);
 
-    expect(stderr).toContain('unrecognized key "\\u001b]0;title\\u0007"\n');
-    expect(stderr).toContain('Set hostname to a\\u001b[2J\\u000ab\n');
-    expect(stderr).not.toMatch(/(?!\n)\p{Cc}/u);
-  },
-);
+  expect(stderr).toContain('unrecognized key "\\u001b]0;title\\u0007"\n');
+  expect(stderr).toContain('Set hostname to a\\u001b[2J\\u000ab\n');
+  expect(stderr).not.toMatch(/(?!\n)\p{Cc}/u);
+});

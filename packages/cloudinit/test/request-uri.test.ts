@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isRequestUri } from '../src/check/request-uri.js';
 
-describe('a request URI', () => {
+describe('isRequestUri', () => {
   it.each([
     '*',
     '/x',
@@ -16,7 +16,7 @@ describe('a request URI', () => {
     'http://$private_ipv4:1/x',
     'http://[::1]:80/x',
     'http://h/x?%zz',
-  ])('%s is one', (text) => {
+  ])('accepts %s', (text) => {
     expect(isRequestUri(text)).toBe(true);
   });
 
@@ -36,7 +36,7 @@ describe('a request URI', () => {
     'http://h{x}',
     'https://disc overy.etcd.io/x',
     'http://h/\u0007',
-  ])('%j is none', (text) => {
+  ])('rejects %j', (text) => {
     expect(isRequestUri(text)).toBe(false);
   });
 });

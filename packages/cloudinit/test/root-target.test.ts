@@ -13,8 +13,8 @@ function apply(root: string, body: string, addresses = {}): Promise<ApplyReport>
   return applyPlan(planBody(body, addresses), rootTarget({ root }));
 }
 
-describe('what is written never leaves the root', () => {
-  it('which is not that of this machine, by any name', () => {
+describe('confinement to the root directory', () => {
+  it('rejects the real root of this machine, also through a symlink', () => {
     using folder = temporaryFolder();
     const link = join(folder.path, 'link');
     symlinkSync('/', link);
@@ -24,7 +24,7 @@ describe('what is written never leaves the root', () => {
     }
   });
 
-  it('when a folder on the way is a link that leads out', async () => {
+  it('stays inside the root if a parent directory is a symlink to the outside', async () => {
     using outside = temporaryFolder();
     using folder = temporaryFolder();
     symlinkSync(outside.path, join(folder.path, 'absolute'));
@@ -37,7 +37,7 @@ describe('what is written never leaves the root', () => {
     expect(treeText(folder.path)).toContain('/b 644');
   });
 
-  it('when the file itself is a link: it is replaced', async () => {
+  it('replaces a symlink instead of writing to its target', async () => {
     using outside = temporaryFolder();
     using folder = temporaryFolder();
     put(outside.path, 'secret', 'old\n');
@@ -49,7 +49,7 @@ describe('what is written never leaves the root', () => {
     expect(textOf(folder.path, 'a')).toBe('new');
   });
 
-  it('when a mask made the link', async () => {
+  it('resolves the symlink of a masked unit inside the root', async () => {
     using folder = temporaryFolder();
     await apply(folder.path, 'coreos: {units: [{name: a.service, mask: true}]}\n');
 
@@ -60,7 +60,7 @@ describe('what is written never leaves the root', () => {
     expect(treeText(folder.path)).toContain('== /dev/null/x 644');
   });
 
-  it.each(['/../../x', '../x', '/a/../../x'])('when the path is %s', async (path) => {
+  it.each(['/../../x', '../x', '/a/../../x'])('keeps the path %s inside the root', async (path) => {
     using folder = temporaryFolder();
     const root = join(folder.path, 'inner/root');
 
@@ -69,7 +69,7 @@ describe('what is written never leaves the root', () => {
     expect(treeText(folder.path)).toBe('== /inner/root/x 644\n');
   });
 
-  it('when a unit asks for a link elsewhere', async () => {
+  it('creates no link outside the root for a WantedBy= with a path in it', async () => {
     using folder = temporaryFolder();
     const root = join(folder.path, 'root');
     const wanted = `${'../'.repeat(12)}${folder.path}/evil`;
@@ -86,7 +86,7 @@ describe('what is written never leaves the root', () => {
     );
   });
 
-  it('when a table that is read is a link that leads out', async () => {
+  it('does not read passwd through a symlink to the outside', async () => {
     using outside = temporaryFolder();
     using folder = temporaryFolder();
     put(outside.path, 'passwd', 'evil:x:0:0::/:/bin/sh\n');
@@ -98,7 +98,7 @@ describe('what is written never leaves the root', () => {
     expect(textOf(folder.path, 'etc/passwd')).not.toContain('evil');
   });
 
-  it('and a link that goes round in circles is an error', async () => {
+  it('fails on a symlink loop', async () => {
     using folder = temporaryFolder();
     symlinkSync('b', join(folder.path, 'a'));
     symlinkSync('a', join(folder.path, 'b'));
@@ -109,7 +109,7 @@ describe('what is written never leaves the root', () => {
     });
   });
 
-  it('but links of the root itself work, as in a merged /usr', async () => {
+  it('follows symlinks within the root, as in a merged /usr', async () => {
     using folder = temporaryFolder();
     mkdirSync(join(folder.path, 'usr/lib'), { recursive: true });
     symlinkSync('usr/lib', join(folder.path, 'lib'));
@@ -122,8 +122,8 @@ describe('what is written never leaves the root', () => {
   });
 });
 
-describe('a file', () => {
-  it('gets its bytes and its mode whatever the umask is', async () => {
+describe('write_files', () => {
+  it('writes the exact bytes and mode, regardless of the umask', async () => {
     using folder = temporaryFolder();
     const before = process.umask(0o077);
 
@@ -138,7 +138,7 @@ describe('a file', () => {
     expect(lstatSync(join(folder.path, 'd')).mode & 0o7777).toBe(0o755);
   });
 
-  it('keeps its owner with a report when the name is not known below the root', async () => {
+  it('reports an owner that does not exist under the root', async () => {
     using folder = temporaryFolder();
 
     const { problems } = await apply(
@@ -151,7 +151,7 @@ describe('a file', () => {
     ]);
   });
 
-  it('below a file, or over a folder, is an error that leaves nothing behind', async () => {
+  it('fails without leaving files behind if a parent is a file or the target is a directory', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'file', 'x');
     put(folder.path, 'folder/x', 'x');
@@ -167,7 +167,7 @@ describe('a file', () => {
     expect(treeText(folder.path)).toBe(before);
   });
 
-  it('may go below a root that is given relative to the working directory', async () => {
+  it('accepts a root that is relative to the working directory', async () => {
     using folder = temporaryFolder();
     const root = `./${relative(process.cwd(), folder.path)}/x/`;
 
@@ -177,8 +177,8 @@ describe('a file', () => {
   });
 });
 
-describe('masks', () => {
-  it('replace a file, and are undone for runtime units only', async () => {
+describe('masking units', () => {
+  it('replaces the unit file with a mask, and unmasks only runtime units', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'etc/systemd/system/a.service', '[Unit]\n');
     put(folder.path, 'run/systemd/system/b.service', '');
@@ -200,7 +200,7 @@ describe('masks', () => {
 });
 
 describe('generated files', () => {
-  it('update.conf replaces by prefix, each once, and appends the rest', async () => {
+  it('replaces the first line with each prefix in update.conf, and appends the other values', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'usr/share/coreos/update.conf', '# c\nSERVERX=1\nGROUP=stable\nGROUP=two');
 
@@ -214,7 +214,7 @@ describe('generated files', () => {
     );
   });
 
-  it('update.conf begins empty, with a report, where a root has none', async () => {
+  it('creates update.conf from scratch and reports a problem if the root has none', async () => {
     using folder = temporaryFolder();
 
     const { problems } = await apply(folder.path, 'coreos: {update: {reboot-strategy: off}}\n');
@@ -225,7 +225,7 @@ describe('generated files', () => {
     ]);
   });
 
-  it('update.conf and /etc/environment are read as Windows saves them', async () => {
+  it('reads update.conf and /etc/environment with a byte order mark and CRLF line endings', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'etc/coreos/update.conf', '\uFEFFGROUP=stable\r\n# mine\r\n');
     put(folder.path, 'etc/environment', '\uFEFFCOREOS_PUBLIC_IPV4=old\r\n');
@@ -236,7 +236,7 @@ describe('generated files', () => {
     expect(textOf(folder.path, 'etc/environment')).toBe('COREOS_PUBLIC_IPV4=1.2.3.4\n');
   });
 
-  it('/etc/environment keeps what is there and is left alone when nothing changes', async () => {
+  it('keeps the other lines of /etc/environment, and does not rewrite it if nothing changes', async () => {
     using folder = temporaryFolder();
     put(folder.path, 'etc/environment', '# a\r\nCOREOS_PRIVATE_IPV4=old\r\nX=1');
     const addresses = { privateIpv4: '10.0.0.1', publicIpv4: '1.2.3.4' };
@@ -252,7 +252,7 @@ describe('generated files', () => {
     expect(lines).toEqual([]);
   });
 
-  it('/etc/hosts holds the new host name', async () => {
+  it('writes the new hostname to /etc/hosts', async () => {
     using folder = temporaryFolder();
 
     await apply(folder.path, 'hostname: core-01\nmanage_etc_hosts: localhost\n');
@@ -264,7 +264,7 @@ describe('generated files', () => {
 });
 
 describe('units', () => {
-  it('with a text that is no unit file are reported, and the rest goes on', async () => {
+  it('reports a unit file that cannot be parsed, and enables the other units', async () => {
     using folder = temporaryFolder();
 
     const { problems, lines } = await apply(
@@ -283,7 +283,7 @@ describe('units', () => {
   });
 });
 
-it('a plan that is applied again changes nothing', async () => {
+it('changes nothing when a plan is applied a second time', async () => {
   const name = fc.constantFrom('a', 'b.service', 'c.network', 'd');
   const group = fc.constantFrom('sudo', 'docker', 'missing');
   const content = fc.constantFrom('', 'x', '[Unit]\nDescription=x\n', 'REBOOT_STRATEGY=off\n');

@@ -14,7 +14,7 @@ const files = readdirSync(folder)
   .filter((name) => name.endsWith('.yaml'))
   .map((file) => ({ file, check: checkUserData(readFileSync(join(folder, file), 'utf8')) }));
 
-it('is valid by the schema of SARIF 2.1.0', () => {
+it('conforms to the SARIF 2.1.0 schema', () => {
   const ajv = new Ajv({ schemaId: 'auto' });
   ajv.addMetaSchema(load('ajv/lib/refs/json-schema-draft-04.json') as object);
   const schema = load('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
@@ -43,7 +43,7 @@ it.each([
   ['./my dir/../my dir/a#1%.yaml', 'my%20dir/a%231%25.yaml'],
   ['a:b.yaml', 'a%3Ab.yaml'],
   ['/srv/ä.yaml', 'file:///srv/%C3%A4.yaml'],
-])('names %s as %s', (file, uri) => {
+])('converts the path %s to the URI %s', (file, uri) => {
   const [{ results }] = sarifReport([{ file, check: checkUserData('') }], '1.2.3').runs;
 
   expect(results[0]?.locations[0].physicalLocation.artifactLocation).toEqual({ uri });

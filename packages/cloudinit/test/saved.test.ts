@@ -73,57 +73,57 @@ const header = 'CoreOS requires #cloud-config';
 const ways: readonly Way[] = [
   { name: 'a byte-order mark', save: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
   { name: 'UTF-16', save: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
-  { name: 'UTF-16, big end first', save: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
-  { name: 'line ends of Windows', save: lines('\r\n') },
-  { name: 'line ends of an old Mac', save: lines('\r'), note: 'rejects CR line endings' },
+  { name: 'big-endian UTF-16', save: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
+  { name: 'CRLF line endings', save: lines('\r\n') },
+  { name: 'CR line endings', save: lines('\r'), note: 'rejects CR line endings' },
   {
-    name: 'all line ends',
+    name: 'mixed line endings',
     // Leave the first of two consecutive newlines alone, because CR followed by LF would be read as
     // a single CRLF.
     save: (text) =>
       text.replace(/\n(?!\n)/g, (_, at: number) => ['\n', '\r\n', '\r'][at % 3] ?? ''),
   },
-  { name: 'blanks behind the header', save: (text) => text.replace('\n', ' \t\u00a0\n') },
+  { name: 'whitespace after the header', save: (text) => text.replace('\n', ' \t\u00a0\n') },
   {
-    name: 'a document mark',
+    name: 'a leading document marker',
     save: (text) => `---\n${text}`,
     down: 1,
     note: `${header} on the first line, before this document marker`,
   },
   {
-    name: 'empty lines',
+    name: 'leading empty lines',
     save: (text) => `\n  \n${text}`,
     down: 2,
     note: `${header} on the first line, before this empty line`,
   },
   {
-    name: 'comments',
+    name: 'leading comments',
     save: (text) => `# grün --- \n##\n#\n${text}`,
     down: 3,
     note: `${header} on the first line, before this comment`,
   },
   {
-    name: 'a fence',
+    name: 'a code fence',
     save: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
     down: 1,
     note: `${header} on the first line, before this code fence`,
   },
   {
-    name: 'a fence with a language',
+    name: 'a code fence that names a language',
     save: (text) => `~~~ yaml\n\n---\n${text}~~~`,
     down: 3,
     note: 'before this code fence',
   },
   {
-    name: 'the end of a fence',
+    name: 'only a closing code fence',
     save: (text) => `${text}\`\`\`\n`,
     note: 'fails on this Markdown code fence',
   },
   { name: 'gzip', save: (text) => gzipSync(text) },
 ];
 
-describe('a cloud-config', () => {
-  it.each(ways)('with $name says what the clean file says', ({ save, down = 0, note }) => {
+describe('cloud-config file formats', () => {
+  it.each(ways)('parses a file with $name like the plain file', ({ save, down = 0, note }) => {
     for (const { text, clean } of examples) {
       const saved = parse(Buffer.from(save(text)));
 
@@ -136,7 +136,7 @@ describe('a cloud-config', () => {
     }
   });
 
-  it('that is indented as a whole keeps its places', () => {
+  it('keeps the positions in a file that is indented as a whole', () => {
     const data = parseUserData('  #cloud-config\n  hostnam: a\n  users: []\n');
 
     expect(data).toMatchObject({
@@ -146,7 +146,7 @@ describe('a cloud-config', () => {
     });
   });
 
-  it('of any text survives each way that moves no line', () => {
+  it('parses random text the same in every format that adds no lines', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom('a: ', 'b', '\n', ' ', '- ', '"', '|', 'ü', '```', '#'), {

@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { plainScalar } from '../src/read/scalars.js';
 import { readTree } from '../src/read/tree.js';
 
-describe('an unquoted scalar', () => {
+describe('resolvePlainScalar', () => {
   const booleans =
     'y Y yes Yes YES true True TRUE on On ON n N no No NO false False FALSE off Off OFF';
 
-  it.each(booleans.split(' '))('%s is a boolean', (text) => {
+  it.each(booleans.split(' '))('resolves %s to a boolean', (text) => {
     expect(plainScalar(text)).toEqual({ type: 'bool', value: /^(y|t|on)/i.test(text) });
   });
 
-  it.each(['', '~', 'null', 'Null', 'NULL'])('"%s" is null', (text) => {
+  it.each(['', '~', 'null', 'Null', 'NULL'])('resolves "%s" to null', (text) => {
     expect(plainScalar(text)).toEqual({ type: 'null' });
   });
 
@@ -25,7 +25,7 @@ describe('an unquoted scalar', () => {
     ['0b101', 5n],
     ['1_000', 1000n],
     ['18446744073709551615', 18446744073709551615n],
-  ])('%s is the integer %s', (text, value) => {
+  ])('resolves %s to the integer %s', (text, value) => {
     expect(plainScalar(text)).toEqual({ type: 'int', value });
   });
 
@@ -40,30 +40,30 @@ describe('an unquoted scalar', () => {
     ['.inf', Infinity],
     ['-.INF', -Infinity],
     ['.NaN', Number.NaN],
-  ])('%s is the float %s', (text, value) => {
+  ])('resolves %s to the float %s', (text, value) => {
     expect(plainScalar(text)).toEqual({ type: 'float', value });
   });
 
   // The original's YAML library parses neither base-60 numbers nor dates.
   it.each(['20:30', '190:20:30', '2015-01-01', '2015-01-01T00:00:00Z', 'yEs', 'nUll', 'etcd-lock'])(
-    '%s is text',
+    'keeps %s as a string',
     (text) => {
       expect(plainScalar(text)).toEqual({ type: 'string', value: text });
     },
   );
 
   it.each(['0x', '0o', '0b2', '1.2.3', '-', '+', '.', '1e', '--1', '0xfg'])(
-    '%s is text',
+    'keeps the malformed number %s as a string',
     (text) => {
       expect(plainScalar(text).type).toBe('string');
     },
   );
 });
 
-describe('a scalar in a document', () => {
+describe('scalars in a document', () => {
   function valueOf(yaml: string): unknown {
     const result = readTree(`a: ${yaml}\n`);
-    if (!result.ok || result.root.kind !== 'map') throw new Error('no map');
+    if (!result.ok || result.root.kind !== 'map') throw new Error('the document is not a map');
     const value = result.root.entries[0]!.value;
     return value.kind === 'scalar' ? [value.type, value.text] : value.kind;
   }
@@ -81,7 +81,7 @@ describe('a scalar in a document', () => {
     ['"a\\tb"', ['string', 'a\tb']],
     ['|\n  two\n  lines', ['string', 'two\nlines\n']],
     ['>-\n  two\n  lines', ['string', 'two lines']],
-  ])('%s is %j', (yaml, wanted) => {
+  ])('parses %s as %j', (yaml, wanted) => {
     expect(valueOf(yaml)).toEqual(wanted);
   });
 });

@@ -8,8 +8,8 @@ import { put, temporaryFolder, textOf, treeText } from './support/temporary.js';
 const script = '#!/bin/sh\r\necho $private_ipv4 >/run/address\r\n';
 const environment = { COREOS_PRIVATE_IPV4: '10.0.0.1' };
 
-describe('a script on a machine', () => {
-  it('is stored, and started as a unit that the workspace names', async () => {
+describe('scripts on a machine', () => {
+  it('stores the script, starts it as a unit, and records the unit name in the workspace', async () => {
     using folder = temporaryFolder();
     const file = put(folder.path, 'user-data', script);
     mkdirSync(join(folder.path, 'usr/share/coreos'), { recursive: true });
@@ -29,7 +29,7 @@ describe('a script on a machine', () => {
     expect(textOf(folder.path, path)).toBe('#!/bin/sh\necho 10.0.0.1 >/run/address\n');
   });
 
-  it('that systemd does not start ends the run with 1, and is named all the same', async () => {
+  it('exits with 1 if systemd cannot start the script, but still records the unit name', async () => {
     using folder = temporaryFolder();
     const file = put(folder.path, 'user-data', script);
     mkdirSync(join(folder.path, 'usr/share/coreos'), { recursive: true });
@@ -47,7 +47,7 @@ describe('a script on a machine', () => {
   });
 });
 
-it('a script below a folder is stored, with a line that says how to run it', async () => {
+it('stores a script under -root, and logs how to run it', async () => {
   using folder = temporaryFolder();
   const file = put(folder.path, 'user-data', script);
   const root = join(folder.path, 'root');

@@ -17,15 +17,15 @@ describe('substitution', () => {
     // identical variables is not replaced.
     ['$public_ipv4$public_ipv4', '1.2.3.4$public_ipv4'],
     ['$public_ipv4$private_ipv4', '1.2.3.410.0.0.1'],
-  ])('%j becomes %j', (text, wanted) => {
+  ])('turns %j into %j', (text, wanted) => {
     expect(substitute(text, addresses)).toBe(wanted);
   });
 
-  it('takes an address as it is, whatever it holds', () => {
+  it('inserts an address literally, even if it contains replacement patterns', () => {
     expect(substitute('a $private_ipv4', { privateIpv4: "$& $1 $'" })).toBe("a $& $1 $'");
   });
 
-  it('tells which names would become nothing', () => {
+  it('lists the variables that have no address', () => {
     const text = 'a $private_ipv4 $public_ipv4 \\$public_ipv6 $private_ipv6';
 
     expect(unresolvedNames(text, { privateIpv4: '10.0.0.1', publicIpv4: '' })).toEqual([
@@ -34,7 +34,7 @@ describe('substitution', () => {
     ]);
   });
 
-  it('gives the variables of the addresses that are there', () => {
+  it('returns environment variables only for the addresses that are set', () => {
     expect(environmentVariables({ privateIpv4: '10.0.0.1', publicIpv4: '' })).toEqual([
       ['COREOS_PRIVATE_IPV4', '10.0.0.1'],
     ]);

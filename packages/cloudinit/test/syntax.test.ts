@@ -8,7 +8,7 @@ const values = 'mapping values are not allowed in this context';
 const noColon = "could not find expected ':'";
 const noKey = 'did not find expected key';
 
-describe('an error of syntax in a body below the header', () => {
+describe('YAML syntax errors', () => {
   it.each([
     [
       'write_files:\n  - path: /a\n     content: x\n',
@@ -94,14 +94,14 @@ describe('an error of syntax in a body below the header', () => {
       '3:1 {{ a }} is a template that was never filled in',
       'line 2: error: did not find expected <document start>',
     ],
-  ])('%j', (body, words, reference) => {
+  ])('locates and explains the error in %j', (body, words, reference) => {
     const [finding] = parseUserData(`#cloud-config\n${body}`).findings;
 
     expect(`${finding?.line}:${finding?.column} ${finding?.hint}`).toBe(words);
     expect(renderReference(finding!)).toBe(reference);
   });
 
-  it('that is an unrendered template is named to people, and to scripts as ever', () => {
+  it("names an unrendered template in the message, and keeps the original's message in the reference report", () => {
     const text = '#cloud-config\ncoreos: {etcd2: {discovery: {{token}}}}\n';
     const [finding] = parseUserData(text).findings;
 

@@ -15,7 +15,7 @@ function exact(body: string): string[] {
   );
 }
 
-describe('an error of syntax has its exact place, and the line of the original', () => {
+describe('syntax errors', () => {
   it.each([
     ['a: 1\nb\nc: 3\n', '3:1', "line 3: error: could not find expected ':'"],
     ['coreos:\n\tupdate: x\n', '3:1', 'line 2: error: found character that cannot start any token'],
@@ -46,13 +46,13 @@ describe('an error of syntax has its exact place, and the line of the original',
       '2:2',
       'line 1: error: invalid map key: map[interface {}]interface {}{"x":interface {}(nil)}',
     ],
-  ])('%j', (body, place, line) => {
+  ])("reports the exact position and the original's line for %j", (body, place, line) => {
     expect(reference(body)).toEqual([line]);
     expect(exact(body)[0]).toMatch(new RegExp(`^${place} `));
   });
 });
 
-describe('a finding about a key', () => {
+describe('findings about keys', () => {
   it.each([
     ['hostname:\n', 2, 'hostname', 'string'],
     ['coreos:\n', 2, 'coreos', 'struct'],
@@ -63,7 +63,7 @@ describe('a finding about a key', () => {
     ['coreos:\n  fleet:\n    verbosity: 08\n', 4, 'verbosity', 'int'],
     ['coreos:\n  fleet:\n    token_limit: 1.5\n', 4, 'token_limit', 'int'],
     ['coreos:\n  units:\n  - enable: "true"\n', 4, 'enable', 'bool'],
-  ])('%j has in line %i no value for %s of type %s', (body, line, key, type) => {
+  ])('reports a type error in %j on line %i: %s must be %s', (body, line, key, type) => {
     expect(reference(body)).toEqual([
       `line ${line}: warning: incorrect type for "${key}" (want ${type})`,
     ]);
@@ -103,7 +103,7 @@ describe('a finding about a key', () => {
       'line 4: warning: deprecated key "peer_ca_file" (peer_ca_file obsoleted ' +
         'peer_trusted_ca_file and peer_client_cert_auth)',
     ],
-  ])('%j gives %s', (body, line) => {
+  ])('validates %j and reports %s', (body, line) => {
     expect(reference(body)).toEqual([line]);
   });
 
@@ -116,7 +116,7 @@ describe('a finding about a key', () => {
     ]);
   });
 
-  it('has the exact place also where the original says line 0 or another line', () => {
+  it('reports the exact position even where the original reports line 0', () => {
     const body =
       'coreos: {update: {reboot-strategy: bad}}\nusers:\n  - name: a\n    groups: [x]\n' +
       '  -   shel: /bin/sh\n"hostnam": x\n';
@@ -133,7 +133,7 @@ describe('a finding about a key', () => {
     ]);
   });
 
-  it('looks into every block of a key that comes twice', () => {
+  it('validates every occurrence of a duplicate key', () => {
     const body = 'coreos:\n  etcdd: 1\ncoreos:\n  flanel: 1\n';
 
     expect(exact(body)).toEqual([
@@ -143,7 +143,7 @@ describe('a finding about a key', () => {
   });
 });
 
-describe('a sound config', () => {
+describe('valid configs', () => {
   it.each([
     'hostname: 5\n',
     'coreos: {}\n',
@@ -158,13 +158,13 @@ describe('a sound config', () => {
     "write_files:\n  - permissions: 0744\n  - permissions: '1744'\n  - path: /usr\n",
     'a: &x {hostname: b}\n'.replace('a:', 'coreos: {}\nhostname: x #'),
     'hostname: a\n---\nnonsense: [\n',
-  ])('%j has no finding', (body) => {
+  ])('reports no findings for %j', (body) => {
     expect(reference(body)).toEqual([]);
   });
 });
 
-describe('a picture of a finding', () => {
-  it('marks the word below its line and advises', () => {
+describe('renderPretty', () => {
+  it('underlines the offending word and prints the hint', () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    advertise-client-url: http://x\n';
     const [finding] = parseUserData(text).findings;
 
@@ -178,7 +178,7 @@ describe('a picture of a finding', () => {
     );
   });
 
-  it('passes no control character of the text to the terminal', () => {
+  it('replaces control characters in the source excerpt', () => {
     const text = '#cloud-config\na: \u001b[31m\n';
     const [finding] = parseUserData(text).findings;
 

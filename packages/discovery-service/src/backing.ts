@@ -89,7 +89,7 @@ export class BackingStore {
       const headers = request.body === undefined ? {} : formHeaders;
       const limit = waits ? undefined : answerLimitMs;
       const asked = this.#open(request.method, path, headers, limit);
-      const onGone = (): void => void asked.destroy(new Error('the client left'));
+      const onGone = (): void => void asked.destroy(new Error('the client disconnected'));
       response.once('close', onGone);
       asked.on('response', (answer) => {
         try {

@@ -18,7 +18,7 @@ const storeThat = (handle: RequestListener): Promise<FakeStore> =>
     else handle(request, response);
   });
 
-it('that is down gives 503 in JSON, so that an etcd tries again', async () => {
+it('returns 503 with JSON while the store is down, so that etcd retries', async () => {
   const { url } = await service({ etcd: `http://127.0.0.1:${await freePort()}` });
   const answers = [
     await ask(url, `/${token}`),
@@ -35,13 +35,13 @@ it('that is down gives 503 in JSON, so that an etcd tries again', async () => {
   expect((await ask(url, '/health')).status).toBe(503);
 });
 
-it('has the named tokens before anybody can ask for them', async () => {
+it('creates the named tokens before it starts listening', async () => {
   const port = await freePort();
   const asked: string[] = [];
   const store = await fakeStore((_request, response) => {
     void ask(`http://127.0.0.1:${port}`, '/health').then(
-      ({ status }) => asked.push(`answered ${status}`),
-      () => asked.push('nobody listens'),
+      ({ status }) => asked.push(`status ${status}`),
+      () => asked.push('not listening'),
     );
     void until(() => asked.length > 0).then(() => response.writeHead(500).end());
   });
@@ -53,27 +53,27 @@ it('has the named tokens before anybody can ask for them', async () => {
   });
 
   await expect(starting).rejects.toMatchObject({ code: 'E_DISCOVERY_STORE' });
-  expect(asked).toEqual(['nobody listens']);
+  expect(asked).toEqual(['not listening']);
 });
 
-it('that is slow to say what it is keeps nobody from asking the service', async () => {
+it('accepts requests while its startup check of the store is pending', async () => {
   const port = await freePort();
   const asked: string[] = [];
   const store = await fakeStore((_request, response) => {
     void ask(`http://127.0.0.1:${port}`, '/metrics')
       .then(
-        ({ status }) => asked.push(`answered ${status}`),
-        () => asked.push('nobody listens'),
+        ({ status }) => asked.push(`status ${status}`),
+        () => asked.push('not listening'),
       )
       .then(() => response.end('{}'));
   });
 
   await service({ etcd: store.url, listen: { host: '127.0.0.1', port } });
 
-  expect(asked).toEqual(['answered 200']);
+  expect(asked).toEqual(['status 200']);
 });
 
-it('that hangs is left before an etcd gives up (5 s)', async () => {
+it("times out on a hanging store before etcd's 5 s limit", async () => {
   const late = new AbortController();
   const store = await storeThat(() => late.abort());
   const { url } = await service({ etcd: store.url });
@@ -88,7 +88,7 @@ it('that hangs is left before an etcd gives up (5 s)', async () => {
   await until(() => store.sockets.size === 0);
 });
 
-it('that breaks off an answer breaks it off for the client', async () => {
+it('aborts the response when the store aborts it', async () => {
   const store = await fakeStore((_request, response) => {
     response.writeHead(200, { 'Content-Length': '100' });
     response.write('{');
@@ -100,7 +100,7 @@ it('that breaks off an answer breaks it off for the client', async () => {
 });
 
 it.each(['before', 'after'])(
-  'is not kept waiting by a client that leaves %s the head',
+  'closes the store connection when the client disconnects %s the response head',
   async (when) => {
     let isAsked = false;
     const store = await storeThat((_request, response) => {
@@ -120,7 +120,7 @@ it.each(['before', 'after'])(
   },
 );
 
-it('a wait without an event ends after five minutes with an empty body: the etcd asks anew', async () => {
+it('ends an idle long poll with an empty body after five minutes, so that etcd polls again', async () => {
   const clock = new ManualClock();
   const store = await storeThat((_request, response) => response.flushHeaders());
   const { url } = await service({ etcd: store.url, clock });
@@ -132,26 +132,23 @@ it('a wait without an event ends after five minutes with an empty body: the etcd
 });
 
 it.each([
-  ['at its start', []],
-  ['when a token is to be issued', [{ name: 'mine', size: 3 }]],
-])(
-  'that is an etcd without its v2 API ends the service %s, with that reason',
-  async (_when, tokens) => {
-    const store = await fakeStore(({ url }, response) => {
-      if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
-      else response.writeHead(404).end('404 page not found\n');
-    });
+  ['during its startup check', []],
+  ['while creating a named token', [{ name: 'mine', size: 3 }]],
+])('fails %s if the store lacks the v2 API, and says why', async (_when, tokens) => {
+  const store = await fakeStore(({ url }, response) => {
+    if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
+    else response.writeHead(404).end('404 page not found\n');
+  });
 
-    await expect(service({ etcd: store.url, tokens })).rejects.toMatchObject({
-      code: 'E_DISCOVERY_STORE',
-      message:
-        `cannot save tokens in the store at ${store.url}: etcd 3.4.23 does not serve the v2 ` +
-        'API; start it with --enable-v2',
-    });
-  },
-);
+  await expect(service({ etcd: store.url, tokens })).rejects.toMatchObject({
+    code: 'E_DISCOVERY_STORE',
+    message:
+      `cannot save tokens in the store at ${store.url}: etcd 3.4.23 does not serve the v2 ` +
+      'API; start it with --enable-v2',
+  });
+});
 
-it('the service does not begin where another listens', async () => {
+it('fails to start if its port is in use', async () => {
   const other = await service();
   const { port } = new URL(other.url);
 

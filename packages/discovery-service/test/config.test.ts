@@ -10,7 +10,7 @@ const read = (line: string, environment: Record<string, string> = {}): unknown =
   }
 };
 
-it('has the defaults of the original, with a store of its own', () => {
+it("uses the original's defaults, with an embedded store", () => {
   expect(read('')).toEqual({
     listen: { host: '0.0.0.0', port: 8087 },
     plain: undefined,
@@ -23,7 +23,7 @@ it('has the defaults of the original, with a store of its own', () => {
   });
 });
 
-it('prefers a flag, long or short, to its variable', () => {
+it('prefers a flag to its environment variable', () => {
   const environment = { DISC_ADDR: ':1', DISC_ETCD: 'http://e:1', DISC_HOST: 'http://h' };
 
   expect(read('', environment)).toMatchObject({ listen: { port: 1 }, etcd: 'http://e:1' });
@@ -34,7 +34,7 @@ it('prefers a flag, long or short, to its variable', () => {
   });
 });
 
-it('takes several named tokens', () => {
+it('accepts several named tokens', () => {
   expect(read('--token a_B-1=3 --token x=5')).toMatchObject({
     tokens: [
       { name: 'a_B-1', size: 3 },
@@ -59,11 +59,11 @@ it.each([
   ['--plain-addr :80', 'requires TLS on --addr'],
   ['--cert-file /none --key-file /none', 'cannot read /none'],
   ['--bogus', '--bogus'],
-])('refuses %s', (line, why) => {
+])('rejects %s', (line, why) => {
   expect(read(line)).toContain(why);
   expect(read(line)).toContain('See discovery-service --help');
 });
 
-it('helps', () => {
+it('returns no configuration for --help', () => {
   expect(read('--help')).toBeUndefined();
 });

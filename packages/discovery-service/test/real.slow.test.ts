@@ -14,7 +14,8 @@ import { ask, newToken, register, service, tempDir } from './support/world.js';
 
 const etcd = '/usr/bin/etcd';
 const hasEtcd = existsSync(etcd);
-if (!hasEtcd) console.log(`discovery-service: no ${etcd} here, not tried together`);
+if (!hasEtcd)
+  console.log(`discovery-service: no ${etcd}, so the tests against a real etcd are skipped`);
 
 async function startEtcd(dir: string, name: string, words: readonly string[]): Promise<string> {
   const [client = 0, peer = 0] = await freePorts(2);
@@ -44,8 +45,8 @@ const healthy = (url: string): Promise<true> =>
     { clock: systemClock, what: `${url} to be healthy`, timeoutMs: 50_000, intervalMaxMs: 500 },
   );
 
-describe.runIf(hasEtcd)('with real etcds', () => {
-  it('boots a trio through a token, and a fourth becomes a proxy', async () => {
+describe.runIf(hasEtcd)('with real etcd processes', () => {
+  it('bootstraps three members through a token, and makes a fourth a proxy', async () => {
     const dir = tempDir();
     const { url } = await service({ tokens: [{ name: 'trio', size: 3 }] });
     const words = ['--discovery', `${url}/trio`];
@@ -65,7 +66,7 @@ describe.runIf(hasEtcd)('with real etcds', () => {
     );
   });
 
-  it('keeps its tokens in one', async () => {
+  it('stores its tokens in a real etcd', async () => {
     const store = await startEtcd(tempDir(), 'store', []);
     await healthy(store);
     const { url } = await service({ etcd: store });
@@ -82,7 +83,7 @@ describe.runIf(hasEtcd)('with real etcds', () => {
 });
 
 describe.runIf(opensslFound)('over TLS', () => {
-  it('serves with a certificate, and refuses one that does not fit its key', async () => {
+  it('serves with a certificate, and rejects one that does not match its key', async () => {
     const ca = makeAuthority(tempDir());
     const [one, two] = ['one', 'two'].map((name) => {
       const { cert, key } = ca.issue(name);

@@ -17,8 +17,8 @@ beforeAll(async () => {
 
 const seat = (n: number): string => `n${n}=http://10.0.0.${n}:2380`;
 
-describe('a path', () => {
-  it('may hold raw bytes, as terminals send them, at either address', async () => {
+describe('request paths', () => {
+  it('accepts non-ASCII bytes, as terminals send them, on both listeners', async () => {
     const { url, plainUrl = '' } = await service({ plain: { host: '127.0.0.1', port: 0 } });
     const token = await newToken(url);
     const raw = Buffer.from(`/${token}/日`).toString('latin1');
@@ -33,7 +33,7 @@ describe('a path', () => {
 });
 
 describe('/new', () => {
-  it.each(['GET', 'PUT', 'POST', 'DELETE'])('issues a token to %s', async (method) => {
+  it.each(['GET', 'PUT', 'POST', 'DELETE'])('issues a token for a %s request', async (method) => {
     const { status, body: text } = await ask(url, '/new?size=5', { method });
     const token = text.slice(url.length + 1);
     const size = await ask(url, `/${token}/_config/size`);
@@ -49,14 +49,14 @@ describe('/new', () => {
     ['/new?size=03', '', '3'],
     ['/new?size=%2B5', '', '5'],
     ['/new?size=3', 'size=7', '7'],
-  ])('%s with the form %j is of size %s', async (path, body, size) => {
+  ])('gives %s with the form %j the size %s', async (path, body, size) => {
     const { body: text } = await ask(url, path, { method: 'POST', body });
     const stored = await ask(url, `${text.slice(url.length)}/_config/size`);
 
     expect(JSON.parse(stored.body)).toMatchObject({ node: { value: size } });
   });
 
-  it('refuses sizes that no cluster has, as Go words it, and warns of even ones', async () => {
+  it("rejects invalid sizes, with Go's wording for syntax errors, and warns about even sizes", async () => {
     const answers = [];
     for (const size of ['abc', '3.5', '99999999999999999999', '0', '-1', '101']) {
       const { status, body: text } = await ask(url, `/new?size=${size}`);
@@ -75,7 +75,7 @@ describe('/new', () => {
     expect((await ask(url, '/new?size=5')).headers['warning']).toBeUndefined();
   });
 
-  it('answers with --host, or the address it was asked under when it listens on all', async () => {
+  it('builds the URL from --host, or from the Host header when listening on all addresses', async () => {
     const port = await freePort();
     const named = await service({ host: 'https://discovery.test/' });
     const all = await service({ listen: { host: '0.0.0.0', port } });
@@ -90,8 +90,8 @@ describe('/new', () => {
   });
 });
 
-describe('a token', () => {
-  it('takes registrations once each and lists them without its own settings', async () => {
+describe('token routes', () => {
+  it('accepts each registration once, and lists registrations without _config', async () => {
     const token = await newToken(url);
 
     const first = await register(url, token, 'a1', seat(1));
@@ -108,7 +108,7 @@ describe('a token', () => {
   });
 
   it.each(['', '?prevExist=true', '?prevValue=x'])(
-    'never lets a registration be overwritten, also not with %j',
+    'never overwrites a registration, even with the query %j',
     async (query) => {
       const token = await newToken(url);
       await register(url, token, 'a1', seat(1));
@@ -121,7 +121,7 @@ describe('a token', () => {
     },
   );
 
-  it('lets a late machine take its registration back', async () => {
+  it('lets a member delete its registration', async () => {
     const token = await newToken(url);
     await register(url, token, 'a1', seat(1));
 
@@ -130,7 +130,7 @@ describe('a token', () => {
     expect([gone.status, (await ask(url, `/${token}/a1`)).status]).toEqual([200, 404]);
   });
 
-  it('tells those who wait, with the head at once, and answers the past at once', async () => {
+  it('sends a long poll its head immediately and then the event, and replays past events', async () => {
     const token = await newToken(url);
     const index = Number((await ask(url, `/${token}`)).headers['x-etcd-index']);
     const path = `/${token}?wait=true&recursive=true&waitIndex=${index + 1}`;
@@ -150,7 +150,7 @@ describe('a token', () => {
     ['xyz', seat(1)],
     ['a1', 'no pair'],
     ['a1', 'n1=http://10.0.0.1'],
-  ])('refuses PUT %s with the value %j', async (id, value) => {
+  ])('rejects PUT %s with the value %j', async (id, value) => {
     const token = await newToken(url);
 
     const answer = await register(url, token, id, value);
@@ -161,7 +161,7 @@ describe('a token', () => {
     });
   });
 
-  it('does not let its size be deleted', async () => {
+  it("rejects deletion of the token's size", async () => {
     const token = await newToken(url);
 
     const answer = await ask(url, `/${token}/_config?recursive=true`, { method: 'DELETE' });
@@ -170,7 +170,7 @@ describe('a token', () => {
   });
 
   it.each(['/..', '/.', '/..%2f..', '/%2e%2e', '/..%2fother', '/a%2fb', '/%2e%2e%2f%2e%2e%2f'])(
-    'is not left by the path %s',
+    'does not let the path %s escape the token',
     async (steps) => {
       const { url } = await service({ tokens: [{ name: 'secret', size: 3 }] });
       const token = await newToken(url);
@@ -186,7 +186,7 @@ describe('a token', () => {
     },
   );
 
-  it('that was never issued is 404 in JSON, for reads and registrations', async () => {
+  it('returns 404 with JSON for reads and registrations of an unknown token', async () => {
     const token = 'f'.repeat(32);
     const answers = [
       await ask(url, `/${token}`),
@@ -201,7 +201,7 @@ describe('a token', () => {
     }
   });
 
-  it('of a name is issued by flag, once, and only in one size', async () => {
+  it('creates a named token idempotently, and rejects a different size', async () => {
     const running = await service({ tokens: [{ name: 'my_cluster-1', size: 3 }] });
 
     await running.issue('my_cluster-1', 3);
@@ -212,7 +212,7 @@ describe('a token', () => {
     await expect(other).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
   });
 
-  it('has a page for people that says who is missing, with nothing executable in it', async () => {
+  it('renders an HTML page with the missing and late members, and escapes their names', async () => {
     const token = await newToken(url, 1);
     const headers = { Accept: 'text/html,*/*' };
     const before = await ask(url, `/${token}`, { headers });
@@ -227,7 +227,7 @@ describe('a token', () => {
     expect((await ask(url, '/nobody', { headers })).status).toBe(404);
   });
 
-  it('and its registrations outlive the service', async () => {
+  it('keeps tokens and registrations across a restart', async () => {
     const dataDir = join(tempDir(), 'data');
     const first = await service({ dataDir });
     const token = await newToken(first.url);
@@ -256,13 +256,13 @@ describe('other paths', () => {
     ['PUT', '/sometoken/_config/size', 405, ''],
     ['POST', '/sometoken/a1', 405, ''],
     ['GET', '/health', 200, 'OK'],
-  ])('%s %s is %d', async (method, path, status, text) => {
+  ])('responds to %s %s with %d', async (method, path, status, text) => {
     const answer = await ask(url, path, { method });
 
     expect([answer.status, answer.body]).toEqual([status, text]);
   });
 
-  it('count what they answered', async () => {
+  it('counts requests in /metrics', async () => {
     const { url } = await service();
     await newToken(url);
 
@@ -273,7 +273,7 @@ describe('other paths', () => {
 });
 
 describe('--strict-compat', () => {
-  it('takes 32 hex digits only, any size and any key, and shows no page', async () => {
+  it('accepts only 32-digit hex tokens, allows any size and key, and serves no HTML page', async () => {
     const { url } = await service({ strict: true });
     const token = await newToken(url, -1);
     const put = await ask(url, `/${token}/_state`, { method: 'PUT', body: 'value=x' });

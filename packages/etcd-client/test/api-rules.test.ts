@@ -13,7 +13,7 @@ const silentV2 = (): Promise<FakeMember> =>
   });
 const reason = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
 
-describe('an etcd without its v2 API', () => {
+describe('an etcd without the v2 API', () => {
   it.each([
     ['set', '/a', '1'],
     ['get', '/a'],
@@ -22,7 +22,7 @@ describe('an etcd without its v2 API', () => {
     ['cluster-health'],
     ['user', 'list'],
     ['auth', 'enable'],
-  ])('is what etcdctl %s names', async (...words) => {
+  ])('is reported as the cause by etcdctl %s', async (...words) => {
     const { url } = await silentV2();
 
     const ran = await ours(words, { endpoints: url });
@@ -31,7 +31,7 @@ describe('an etcd without its v2 API', () => {
     expect(ran.stderr).toContain(reason);
   });
 
-  it('is passed over where another member serves it', async () => {
+  it('is skipped when another member serves the API', async () => {
     const [without, member] = [
       await silentV2(),
       await fakeMember((response) => sendJson(response, 200, written)),
@@ -46,7 +46,7 @@ describe('an etcd without its v2 API', () => {
     ['2.3.8', undefined],
     ['3.5.12', expect.stringMatching(/start it with --enable-v2$/)],
     ['3.6.0', expect.stringContaining('use 3.5 or older')],
-  ])('of version %s', (version, said) => {
+  ])('gets the right advice for version %s', (version, said) => {
     expect(withoutV2(version)).toEqual(said);
   });
 });

@@ -10,8 +10,8 @@ function answering(status: number, body: unknown): Promise<FakeMember> {
   return fakeMember((response) => sendJson(response, status, body));
 }
 
-describe('the auth API', () => {
-  it('sends what etcd expects', async () => {
+describe('AuthApi', () => {
+  it('sends the requests that etcd expects', async () => {
     const member = await answering(200, {});
     const { auth } = client([member.url]);
     const permissions = { read: ['/a*'], write: [] };
@@ -44,7 +44,7 @@ describe('the auth API', () => {
     );
   });
 
-  it('reads users with whole roles and with names, and nothing where there is nothing', async () => {
+  it("parses a user's roles from objects or names, and treats missing lists as empty", async () => {
     const whole = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
     const listed = await answering(200, {
       users: [{ user: 'bob', roles: [whole] }, { user: 'x' }],
@@ -64,7 +64,7 @@ describe('the auth API', () => {
     expect(none).toEqual([]);
   });
 
-  it('reads roles and the switch', async () => {
+  it('parses roles and the auth status', async () => {
     const role = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
     const roles = await answering(200, { roles: [role] });
     const on = await answering(200, { enabled: true });
@@ -80,7 +80,7 @@ describe('the auth API', () => {
     [401, 'read', 'E_AUTH_REFUSED'],
     [409, 'write', 'E_AUTH_REFUSED'],
     [500, 'write', 'E_UNKNOWN_OUTCOME'],
-  ])('rejects with status %d of a %s as %s', async (status, kind, code) => {
+  ])('maps status %d for a %s to %s', async (status, kind, code) => {
     const member = await answering(status, { message: 'because' });
     const { auth } = client([member.url]);
 
@@ -107,7 +107,7 @@ describe('credentials', () => {
     return seen;
   }
 
-  it('go with keys, members and watches', async () => {
+  it('are sent with key, member and watch requests', async () => {
     const header = `Basic ${Buffer.from('bé:p:w').toString('base64')}`;
 
     const seen = await headersOf({ username: 'bé', password: 'p:w' });

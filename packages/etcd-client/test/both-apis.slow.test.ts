@@ -81,8 +81,8 @@ const [v2, v3] = ['ETCDCTL_API=2', 'ETCDCTL_API=3'];
 const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as string;
 const withBoth = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
 
-describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
-  it('a v2 script protects the keys of both', async (context) => {
+describe.concurrent.for(withBoth)('etcdctl against %s with both APIs', (program) => {
+  it('protects the keys of both APIs when running a v2 script', async (context) => {
     const shell = await shellOn(program, context);
     await shell.ok('user add root:pw', 'user add bob <secret\n', 'role add app');
     await shell.ok('role grant app --path /app/* --read', 'role grant app --path /app/* --write');
@@ -117,7 +117,7 @@ describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
     });
   });
 
-  it('auth enable names the API that has no user root, and can be completed', async (context) => {
+  it('warns on auth enable about the API without a root user, and completes on a retry', async (context) => {
     const shell = await shellOn(program, context);
     expect(await shell.run('auth enable')).toMatchObject({
       code: 1,
@@ -136,8 +136,8 @@ describe.concurrent.for(withBoth)('on %s with both APIs', (program) => {
   });
 });
 
-describe.concurrent('on a server with both APIs', () => {
-  it('permissions of v3 reach v2 as far as it can express them', async (context) => {
+describe.concurrent('etcdctl against a server with both APIs', () => {
+  it('applies v3 permissions to v2 as far as v2 can express them', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok('role add app', 'role grant-permission app readwrite app/ --prefix');
     await shell.ok('role grant-permission app read app/ --prefix');
@@ -155,7 +155,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect((await shell.run('role revoke-permission app a')).stderr).toContain('is not granted');
   });
 
-  it('a v2 grant changes only the v3 range with the slash, and a revoke all that match', async (context) => {
+  it('applies a v2 grant only to the v3 range with a leading slash, and a revoke to all matching ranges', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok('role add r', 'role grant-permission r read  --prefix');
     await shell.ok('role grant-permission r read app/ --prefix');
@@ -170,7 +170,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect(await shell.ok(`${v3} role get r`)).toBe('Role r\nKV Read:\nKV Write:\n');
   });
 
-  it('v2 keeps an access while any v3 range with its pattern gives it', async (context) => {
+  it('keeps a v2 permission while any v3 range with the same pattern grants it', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     const inV2After = (line: string): Promise<string> => shell.ok(line, `${v2} role get r`);
     const readWrite = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n\t/x/*\n';
@@ -183,7 +183,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect(await inV2After('role revoke-permission r x/ --prefix')).not.toContain('/x/*');
   });
 
-  it('user add leaves a user of the other API alone', async (context) => {
+  it('keeps the password of a user that exists only in the other API on user add', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok(`${v3} user add carol:orig`, `${v3} user add svc --no-password`);
     await shell.ok(`${v2} user add root:orig`);
@@ -203,7 +203,7 @@ describe.concurrent('on a server with both APIs', () => {
     await shell.ok(`${v3} --user carol:orig user get carol`, `${v2} -u root:orig user list`);
   });
 
-  it('auth enable in v2 alone says that v3 can change members', async (context) => {
+  it('warns that members can be changed through v3 when auth is enabled only in v2', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok(`${v2} user add root:pw`);
 
@@ -214,7 +214,7 @@ describe.concurrent('on a server with both APIs', () => {
     await shell.ok(`${v3} member update ${id} --peer-urls=${peerUrl}`);
   });
 
-  it('a deleted role is taken from its users, and guests get nothing from v3', async (context) => {
+  it('revokes a deleted role from its users, and does not copy v3 grants to the v2 guest role', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok('user add bob:pw', 'role add guest', 'user grant-role bob guest');
 
@@ -229,7 +229,7 @@ describe.concurrent('on a server with both APIs', () => {
     });
   });
 
-  it('accounts of one API are listed, changed there, and named in a warning', async (context) => {
+  it('lists and changes accounts that exist in only one API, and warns about the other', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok(`${v2} user add old:pw`, `${v3} user add new:pw`, 'role add app');
 
@@ -247,7 +247,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect(await shell.ok('user remove new', 'user list')).toBe('cert\nold\n');
   });
 
-  it('nothing changes when one API refuses the user', async (context) => {
+  it('changes nothing when one API rejects the user', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok(`${v2} user add root:two`, `${v2} auth enable`);
 
@@ -262,7 +262,7 @@ describe.concurrent('on a server with both APIs', () => {
     expect((await shell.run('auth status')).stderr).toContain('enabled in the v2 API');
   });
 
-  it('a change that fails halfway says so, and a retry completes it', async (context) => {
+  it('reports a change that fails halfway, and completes it on a retry', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     const faulty = createServer((request, response) => {
       const { url: path = '', method, headers } = request;
@@ -295,7 +295,7 @@ describe.concurrent('on a server with both APIs', () => {
     });
   });
 
-  it('watch goes on in the API that allows it', async (context) => {
+  it('keeps watching the API that the user may read', async (context) => {
     const shell = await shellOn(ourEtcd, context);
     await shell.ok(
       'user add root:pw',
@@ -320,8 +320,8 @@ describe.concurrent('on a server with both APIs', () => {
   });
 });
 
-describe.concurrent('on a server with one API', () => {
-  it('without v3, a v2 script prints what it always did', async (context) => {
+describe.concurrent('etcdctl against a server with one API', () => {
+  it('prints the usual output for a v2 script when v3 is disabled', async (context) => {
     const shell = await shellOn(ourEtcd, context, '--enable-v3=false');
     await shell.ok('user add root:pw', 'role add app', 'role grant app --path /a --read');
     const watch = shell.start('watch /a').ran;
@@ -337,7 +337,7 @@ describe.concurrent('on a server with one API', () => {
 
   const withoutV2 = withBoth.map((one) => (one === ourEtcd ? ourNewerEtcd : one));
   it.for(withoutV2)(
-    '%s without v2 asks once for a password, and has no open keys',
+    'prompts for a password only once and reports no unprotected keys when %s has no v2 API',
     async (program, context) => {
       const shell = await shellOn(
         program,
@@ -358,7 +358,7 @@ describe.concurrent('on a server with one API', () => {
   );
 
   it.runIf(withBoth.includes(realEtcd))(
-    'auth enable warns when it cannot reach v3',
+    'warns on auth enable when it cannot reach the v3 API',
     async (context) => {
       const shell = await shellOn(realEtcd, context, '--enable-grpc-gateway=false');
       await shell.ok('user add root:pw');

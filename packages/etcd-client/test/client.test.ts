@@ -35,8 +35,8 @@ const breakOff: Behaviour = (response) => {
   setImmediate(() => response.socket?.destroy());
 };
 
-describe('a write', () => {
-  it('goes to the next endpoint when one refuses the connection', async () => {
+describe('writes', () => {
+  it('fail over to the next endpoint when a connection is refused', async () => {
     const member = await working();
     const etcd = client([await refusingUrl(), member.url]);
 
@@ -48,10 +48,10 @@ describe('a write', () => {
 
   it.each([
     ['a member without a leader', 500, apiError(300, 'etcdserver: no leader')],
-    ['a member that drains', 503, apiError(300, 'etcdserver: server stopped')],
+    ['a member that is shutting down', 503, apiError(300, 'etcdserver: server stopped')],
     ['a proxy without members', 503, { message: 'proxy: zero endpoints currently available' }],
     ["etcd 3's proxy", 503, { message: 'httpproxy: zero endpoints currently available' }],
-  ])('goes on when %s says that it did not take it', async (_who, status, body) => {
+  ])('fail over when %s reports that it did not accept the request', async (_who, status, body) => {
     const refusing = await fakeMember((response) => sendJson(response, status, body));
     const member = await working();
     const etcd = client([refusing.url, member.url]);
@@ -63,24 +63,21 @@ describe('a write', () => {
   });
 
   it.each<[string, Behaviour]>([
-    ['reset', (response) => response.socket?.resetAndDestroy()],
-    ['closed', (response) => response.socket?.destroy()],
-    ['broken off inside the answer', breakOff],
-    ['answered with half an event', (response) => response.end('{"action":"set","no')],
+    ['a connection reset', (response) => response.socket?.resetAndDestroy()],
+    ['a closed connection', (response) => response.socket?.destroy()],
+    ['a truncated response', breakOff],
+    ['a response with incomplete JSON', (response) => response.end('{"action":"set","no')],
+    ['a 502 from an intermediary', (response) => response.writeHead(502).end('<html>Bad Gateway')],
     [
-      'answered 502 by something in between',
-      (response) => response.writeHead(502).end('<html>Bad Gateway'),
-    ],
-    [
-      'answered by a bare 503, as gateways do when the connection broke behind them',
+      'a bare 503, which a gateway sends when its upstream connection breaks',
       (response) => response.writeHead(503).end('upstream reset'),
     ],
     [
-      'answered by a time-out of the member',
+      'a timeout error from the member',
       (response) => sendJson(response, 500, apiError(300, 'etcdserver: request timed out')),
     ],
-    ['left without an answer', () => undefined],
-  ])('that is %s is unknown and asked nowhere else', async (_how, behaviour) => {
+    ['a missing response', () => undefined],
+  ])('have an unknown outcome and are not retried after %s', async (_how, behaviour) => {
     const broken = await fakeMember(behaviour);
     const other = await working();
     const etcd = client([broken.url, other.url], { timeoutMs: 1_500 });
@@ -92,7 +89,7 @@ describe('a write', () => {
     expect([broken.seen.length, other.seen.length]).toEqual([1, 0]);
   });
 
-  it('is never sent twice on a kept connection that the member has closed', async () => {
+  it('are not resent when the member closes a pooled connection', async () => {
     let calls = 0;
     const member = await fakeMember((response) => {
       calls += 1;
@@ -108,7 +105,7 @@ describe('a write', () => {
     expect(member.seen.map((one) => one.body)).toEqual(['value=1', 'value=2']);
   });
 
-  it('that the store refuses is an answer, not a failure of the endpoint', async () => {
+  it('report a rejection by the store as an API error, without failing over', async () => {
     const member = await fakeMember((r) => sendJson(r, 412, apiError(101, '[1 != 2]')));
     const other = await working();
     const etcd = client([member.url, other.url]);
@@ -128,7 +125,7 @@ describe('a write', () => {
     expect([other.seen.length, etcd.endpoints[0]]).toEqual([0, member.url]);
   });
 
-  it('is offered again until somebody takes it: an election ends', async () => {
+  it('are retried until an election ends and a member accepts them', async () => {
     let calls = 0;
     const member = await fakeMember((response, seen) => {
       calls += 1;
@@ -142,7 +139,7 @@ describe('a write', () => {
     expect([node.value, calls]).toEqual(['1', 3]);
   });
 
-  it('is not offered again when the time that is left would only make its fate unknown', async () => {
+  it('are not retried when too little time remains to get a definite outcome', async () => {
     // A member without a leader waits a while for one before it rejects the write.
     const member = await fakeMember((response, seen) => {
       systemClock.setTimer(500, () => leaderless(response, seen));
@@ -156,7 +153,7 @@ describe('a write', () => {
     expect(member.seen).toHaveLength(1);
   });
 
-  it('that nobody takes until its time is over names every endpoint and why', async () => {
+  it('list every endpoint and its error when none accepts before the timeout', async () => {
     const first = await refusingUrl();
     const second = await fakeMember(leaderless);
     const etcd = client([first, second.url], { timeoutMs: 300 });
@@ -170,7 +167,7 @@ describe('a write', () => {
     expect(second.seen.length).toBeGreaterThan(1);
   });
 
-  it('rejects with the reason of its signal, and asks nobody else', async () => {
+  it("reject with the signal's reason on abort, without trying another endpoint", async () => {
     const controller = new AbortController();
     const reason = new Error('the user left');
     const hanging = await fakeMember(() => controller.abort(reason));
@@ -184,13 +181,13 @@ describe('a write', () => {
   });
 });
 
-describe('a read', () => {
+describe('reads', () => {
   it.each<[string, Behaviour]>([
-    ['is reset', (response) => response.socket?.resetAndDestroy()],
-    ['breaks off inside the answer', breakOff],
-    ['gets a server error', (response) => response.writeHead(502).end('Bad Gateway')],
-    ['gets no answer in its share of the time', () => undefined],
-  ])('is asked elsewhere when it %s', async (_how, behaviour) => {
+    ['a connection reset', (response) => response.socket?.resetAndDestroy()],
+    ['a truncated response', breakOff],
+    ['a server error', (response) => response.writeHead(502).end('Bad Gateway')],
+    ["an endpoint's share of the timeout has passed", () => undefined],
+  ])('fail over to the next endpoint after %s', async (_how, behaviour) => {
     const broken = await fakeMember(behaviour);
     const member = await working();
     const etcd = client([broken.url, member.url], { timeoutMs: 3_000 });
@@ -201,7 +198,7 @@ describe('a read', () => {
     expect(broken.seen).toHaveLength(1);
   });
 
-  it('gets the time of those that are dead: one ninth of it was too little', async () => {
+  it('give a slow endpoint the time that was reserved for unreachable ones', async () => {
     const slow = await fakeMember((response) => {
       systemClock.setTimer(1_000, () => sendJson(response, 200, written));
     });
@@ -213,7 +210,7 @@ describe('a read', () => {
     expect([node.value, slow.seen.length]).toEqual(['1', 2]);
   });
 
-  it('asks each endpoint once where that is wanted', async () => {
+  it('try each endpoint only once with rounds: 1', async () => {
     const member = await fakeMember((response) => response.writeHead(502).end('Bad Gateway'));
     const etcd = client([member.url, await refusingUrl()], { rounds: 1 });
 
@@ -222,7 +219,7 @@ describe('a read', () => {
     expect(member.seen).toHaveLength(1);
   });
 
-  it('gives the last server error when no endpoint does better', async () => {
+  it('report the last server error when no endpoint succeeds', async () => {
     const member = await fakeMember(leaderless);
     const etcd = client([await refusingUrl(), member.url], { timeoutMs: 300 });
 
@@ -231,7 +228,7 @@ describe('a read', () => {
     expect(failure).toMatchObject({ code: 'E_ETCD_API', errorCode: 300 });
   });
 
-  it('survives that its only endpoint had closed the kept connection', async () => {
+  it('are retried on a new connection when the only endpoint closed the pooled one', async () => {
     let calls = 0;
     const member = await fakeMember((response) => {
       calls += 1;
@@ -246,7 +243,7 @@ describe('a read', () => {
     expect([node.value, member.connections(), calls]).toEqual(['1', 2, 3]);
   });
 
-  it('says that an answer is none of etcd', async () => {
+  it('fail with E_BAD_ANSWER when the response is not from etcd', async () => {
     const member = await fakeMember((response) => response.end('<html>hello'));
     const etcd = client([member.url]);
 
@@ -257,8 +254,8 @@ describe('a read', () => {
   });
 });
 
-describe('endpoints', () => {
-  it('the one that answered stays first, so that one frozen member costs one time-out', async () => {
+describe('endpoint selection', () => {
+  it('prefers the last endpoint that responded, so a frozen member costs only one timeout', async () => {
     const frozen = await fakeTcp(() => undefined);
     const member = await working();
     const etcd = client([frozen.url, member.url], { timeoutMs: 2_000 });
@@ -271,7 +268,7 @@ describe('endpoints', () => {
   });
 
   it.each(['ftp://127.0.0.1:1', 'no url', 'http://127.0.0.1:99999'])(
-    'the bad URL %j is a refusal with a reason',
+    'fails with a reason for the invalid URL %j',
     async (url) => {
       const etcd = client([url]);
 
@@ -282,13 +279,13 @@ describe('endpoints', () => {
     },
   );
 
-  it('no endpoint at all is said so', async () => {
+  it('reports that no endpoint was given', async () => {
     const failure = await failureOf(client([]).keys.get('/a'));
 
     expect(String(failure)).toContain('none given');
   });
 
-  it('sync takes what members advertise and keeps the given ones when they advertise nothing', async () => {
+  it('syncs to the advertised URLs, and keeps the configured ones if none are advertised', async () => {
     let urls: string[] = [];
     const member = await fakeMember((r) =>
       sendJson(r, 200, { members: [{ id: 'a', name: 'n1', peerURLs: [], clientURLs: urls }] }),
@@ -304,7 +301,7 @@ describe('endpoints', () => {
     expect(etcd.endpoints).toEqual([member.url, 'http://127.0.0.1:4']);
   });
 
-  it('are dialled through the dial map, and asked for under their own name', async () => {
+  it('connects through the dial map, but keeps the original Host header', async () => {
     const member = await fakeMember((response) => {
       sendJson(response, 200, { ...written, node: { key: response.req.headers.host } });
     });

@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Endpoints } from '../src/endpoints.js';
 
-it('drops repetitions and trailing slashes', () => {
+it('drops duplicates and trailing slashes', () => {
   const endpoints = new Endpoints(['http://a/', 'http://b', 'http://a']);
 
   expect(endpoints.list()).toEqual(['http://a', 'http://b']);
 });
 
-it('puts a failed first endpoint last, and leaves the order when another failed', () => {
+it('moves the first endpoint to the end when it fails, and ignores failures of the others', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
 
   endpoints.failed('a');
@@ -18,7 +18,7 @@ it('puts a failed first endpoint last, and leaves the order when another failed'
   expect(endpoints.list()).toEqual(['b', 'c', 'a']);
 });
 
-it('puts the one that answered first; a stranger changes nothing', () => {
+it('moves an endpoint that responded to the front, and ignores an unknown one', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
 
   endpoints.answered('c');
@@ -27,7 +27,7 @@ it('puts the one that answered first; a stranger changes nothing', () => {
   expect(endpoints.list()).toEqual(['c', 'a', 'b']);
 });
 
-it('a new list keeps the order of those that stay and adds the others behind', () => {
+it('keeps the order of retained endpoints on replace, and appends the new ones', () => {
   const endpoints = new Endpoints(['a', 'b', 'c']);
   endpoints.answered('c');
 
@@ -36,7 +36,7 @@ it('a new list keeps the order of those that stay and adds the others behind', (
   expect(endpoints.list()).toEqual(['c', 'a', 'd']);
 });
 
-it('holds each wanted endpoint exactly once, whatever happens', () => {
+it('contains each configured endpoint exactly once after any sequence of operations', () => {
   const url = fc.constantFrom('a', 'b', 'c', 'd', 'e');
   const step = fc.oneof(
     fc.record({ kind: fc.constant('failed' as const), url }),

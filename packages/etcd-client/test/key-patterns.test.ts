@@ -14,14 +14,17 @@ it.each([
   ['a', 'c', undefined],
   ['a', '\0', undefined],
   ['\u00ff', '', undefined],
-])('the v3 range %j to %j is the v2 pattern %j', (key, rangeEnd, pattern) => {
+])('converts the v3 range %j to %j into the v2 pattern %j', (key, rangeEnd, pattern) => {
   expect(patternOf({ key, rangeEnd })).toBe(pattern);
 });
 
-it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])('%s survives a round trip', (pattern) => {
-  expect(patternOf(rangeOfPattern(pattern))).toBe(pattern);
-});
+it.each(['/a', '/app/*', '/app*', '/*', '/ä*', '/a*b'])(
+  'preserves %s in a round trip',
+  (pattern) => {
+    expect(patternOf(rangeOfPattern(pattern))).toBe(pattern);
+  },
+);
 
-it('the permission of the role root is printed without an empty prefix, as by etcd', () => {
+it("prints the root role's permission without an empty prefix, as etcd does", () => {
   expect(rangeText({ key: '', rangeEnd: '\0' })).toBe('[, <open ended>');
 });

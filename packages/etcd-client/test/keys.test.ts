@@ -12,7 +12,7 @@ async function sent(act: (etcd: EtcdClient) => Promise<unknown>): Promise<Seen |
   return member.seen[0];
 }
 
-describe('a request', () => {
+describe('key requests', () => {
   it.each<[string, (etcd: EtcdClient) => Promise<unknown>, Seen]>([
     [
       'get',
@@ -20,7 +20,7 @@ describe('a request', () => {
       { method: 'GET', path: '/v2/keys/a?quorum=true&recursive=true&sorted=true', body: '' },
     ],
     [
-      'plain get',
+      'get without options',
       (etcd) => etcd.keys.get('a', { quorum: false }),
       { method: 'GET', path: '/v2/keys/a', body: '' },
     ],
@@ -45,7 +45,7 @@ describe('a request', () => {
       { method: 'PUT', path: '/v2/keys/a?prevExist=true&refresh=true', body: 'ttl=9' },
     ],
     [
-      'make a directory',
+      'mkdir',
       (etcd) => etcd.keys.set('/a', undefined, { dir: true }),
       { method: 'PUT', path: '/v2/keys/a?dir=true', body: '' },
     ],
@@ -59,18 +59,18 @@ describe('a request', () => {
       (etcd) => etcd.keys.delete('/a', { dir: true, recursive: true, prevIndex: 3 }),
       { method: 'DELETE', path: '/v2/keys/a?dir=true&prevIndex=3&recursive=true', body: '' },
     ],
-  ])('to %s is sent as etcd reads it', async (_what, act, request) => {
+  ])('encodes %s as etcd expects', async (_what, act, request) => {
     expect(await sent(act)).toEqual(request);
   });
 
-  it('encodes each segment of a key, so that no character of it becomes syntax', () => {
+  it('percent-encodes each key segment, so that no character is read as URL syntax', () => {
     expect(keyPath('/a b/?x=1#y/100%/ä//c/')).toBe('/v2/keys/a%20b/%3Fx%3D1%23y/100%25/%C3%A4/c');
     expect([keyPath('/'), keyPath('')]).toEqual(['/v2/keys', '/v2/keys']);
   });
 });
 
-describe('an answer', () => {
-  it('carries node, previous node, indexes and where it came from', async () => {
+describe('key responses', () => {
+  it('include the node, the previous node, the indexes and the endpoint', async () => {
     const member = await fakeMember((response) => {
       response.writeHead(201, { 'X-Etcd-Index': 12, 'X-Raft-Index': 30, 'X-Raft-Term': 4 });
       const node = { key: '/a', value: '', expiration: '2026-01-01T00:00:00Z', ttl: 5 };
@@ -108,7 +108,7 @@ describe('an answer', () => {
     });
   });
 
-  it('of a listing has its nodes; the root has no key of its own', async () => {
+  it('include the nested nodes of a listing, whose root has an empty key', async () => {
     const member = await fakeMember((response) => {
       const nodes = [{ key: '/d', dir: true, nodes: [{ key: '/d/a', value: '1' }] }];
       sendJson(response, 200, { action: 'get', node: { dir: true, nodes } });

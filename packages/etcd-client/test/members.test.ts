@@ -10,8 +10,8 @@ import type { FakeMember } from './support/fakes.js';
 const asIs = (host: string): string => host;
 const n1 = { id: 'ade526', name: 'n1', peerURLs: ['http://p1'], clientURLs: ['http://c1'] };
 
-describe('members', () => {
-  it('are listed with what they have said of themselves', async () => {
+describe('MembersApi', () => {
+  it('lists the members with their published attributes', async () => {
     const member = await fakeMember((response) =>
       sendJson(response, 200, { members: [n1, { id: 'b', name: '', peerURLs: ['http://p2'] }] }),
     );
@@ -22,7 +22,7 @@ describe('members', () => {
     ]);
   });
 
-  it('are added, updated and removed by id', async () => {
+  it('adds a member, and updates and removes it by ID', async () => {
     const member = await fakeMember((response, { method }) =>
       method === 'POST' ? sendJson(response, 201, n1) : response.writeHead(204).end(),
     );
@@ -40,7 +40,7 @@ describe('members', () => {
     ]);
   });
 
-  it('may be refused, and the reason is the server’s', async () => {
+  it("reports a rejection with the server's reason", async () => {
     const member = await fakeMember((r) => sendJson(r, 409, { message: 'peerURL exists' }));
 
     const added = client([member.url]).members.add(['http://p1']);
@@ -51,7 +51,7 @@ describe('members', () => {
     });
   });
 
-  it('a change that the server lost sight of has an unknown outcome', async () => {
+  it('reports an unknown outcome when a change times out on the server', async () => {
     const member = await fakeMember((r) => sendJson(r, 500, { message: 'request timed out' }));
 
     const removed = client([member.url]).members.remove('a');
@@ -59,7 +59,7 @@ describe('members', () => {
     await expect(removed).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
   });
 
-  it('have a leader that any endpoint may know, a frozen one costs its share of the time', async () => {
+  it('gets the leader from any endpoint that knows it, skipping a frozen one', async () => {
     const frozen = await fakeTcp(() => undefined);
     const electing = await fakeMember((r) => sendJson(r, 503, { message: 'During election' }));
     const knowing = await fakeMember((response) => sendJson(response, 200, n1));
@@ -73,7 +73,7 @@ describe('members', () => {
   });
 });
 
-describe('the peer port', () => {
+describe('the member list on the peer port', () => {
   const body =
     '[{"id":18446744073709551615,"peerURLs":["http://b","http://a"],"name":"n1","clientURLs":["http://c"]},' +
     '{"id": 9007199254740993,"peerURLs":["http://d"],"name":"\\"id\\":7"}]';
@@ -84,7 +84,7 @@ describe('the peer port', () => {
       response.end(text);
     });
 
-  it('tells ids as numbers above 2^53, which stay exact', () => {
+  it('parses IDs above 2^53 without losing precision', () => {
     expect(parseMembers(body)).toEqual([
       {
         id: 'ffffffffffffffff',
@@ -96,7 +96,7 @@ describe('the peer port', () => {
     ]);
   });
 
-  it('reads what it writes, for any id and name', () => {
+  it('round-trips any ID and name', () => {
     const member = fc.record({
       id: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((id) => id.toString(16)),
       name: fc.string(),
@@ -110,7 +110,7 @@ describe('the peer port', () => {
     );
   });
 
-  it('is asked peer by peer until one gives a cluster', async () => {
+  it('queries the peers in order until one returns a cluster', async () => {
     const peers = [
       await refusingUrl(),
       (await peer(body, undefined)).url,
@@ -129,7 +129,7 @@ describe('the peer port', () => {
     expect(cluster?.members.map((one) => one.id)).toEqual(['ffffffffffffffff', '20000000000001']);
   });
 
-  it('gives nothing when nobody knows, and at once when its signal aborts', async () => {
+  it('returns undefined when no peer responds, and immediately when the signal aborts', async () => {
     const frozen = await fakeTcp(() => undefined);
     const controller = new AbortController();
     const options = { timeoutMs: 60_000, dialMap: asIs, signal: controller.signal };

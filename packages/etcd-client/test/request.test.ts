@@ -50,8 +50,8 @@ function counted(signal: AbortSignal): () => number {
   return () => count;
 }
 
-describe('an exchange', () => {
-  it('leaves no listener at a long-lived signal, whichever way it ends', async () => {
+describe('Connections.exchange', () => {
+  it('removes its listener from a long-lived signal, however the request ends', async () => {
     const controller = new AbortController();
     const listeners = counted(controller.signal);
     const good = await fakeMember((response) => response.end('x'));
@@ -68,7 +68,7 @@ describe('an exchange', () => {
     expect(listeners()).toBe(0);
   });
 
-  it('writes on no connection that its server has closed while this process was busy', async () => {
+  it('does not write to a connection that the server closed while this process was busy', async () => {
     const closed = new Int32Array(new SharedArrayBuffer(4));
     // The server needs its own thread, because this thread blocks in `Atomics.wait`.
     const server = new Worker(closingServer, { eval: true, workerData: closed });
@@ -86,7 +86,7 @@ describe('an exchange', () => {
     expect(second).toMatchObject({ ok: true, answer: { body: '2' } });
   });
 
-  it('keeps its connection for the next one', async () => {
+  it('reuses its connection', async () => {
     const member = await fakeMember((response) => response.end('x'));
     const pool = connections();
 
@@ -95,7 +95,7 @@ describe('an exchange', () => {
     expect(member.connections()).toBe(1);
   });
 
-  it('has not waited too long when this process was too busy to look', async () => {
+  it('does not time out just because this process was too busy to poll its sockets', async () => {
     const member = await fakeMember((response) => response.end('x'));
     const pool = connections({ dialTimeoutMs: 50 });
 
@@ -106,7 +106,7 @@ describe('an exchange', () => {
     await expect(result).resolves.toMatchObject({ ok: true });
   });
 
-  it('has a time limit for the whole answer, and says how long it waited', async () => {
+  it('applies the timeout to the complete response, and reports it in the error', async () => {
     const member = await fakeMember((response) => {
       response.writeHead(200);
       response.write('beginning');
@@ -125,7 +125,7 @@ describe('an exchange', () => {
     });
   });
 
-  it('that is aborted before it starts is not sent', async () => {
+  it('sends nothing if the signal is already aborted', async () => {
     const member = await fakeMember((response) => response.end('x'));
     const signal = AbortSignal.abort(new Error('never mind'));
 
@@ -135,7 +135,7 @@ describe('an exchange', () => {
     expect(member.connections()).toBe(0);
   });
 
-  it('closes the connection of an answer it stops waiting for', async () => {
+  it('closes the connection when the request is aborted', async () => {
     const closed = new Promise<void>((resolve) => {
       void fakeMember((response) => {
         response.writeHead(200);
@@ -155,7 +155,7 @@ describe('an exchange', () => {
   });
 });
 
-describe.runIf(opensslFound)('an exchange over TLS', () => {
+describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
   /** Starts a server with a certificate for 127.0.0.1 that is signed by `ca`. */
   async function tlsServer(): Promise<{ url: string; ca: string; requests: () => number }> {
     let requests = 0;
@@ -167,7 +167,7 @@ describe.runIf(opensslFound)('an exchange over TLS', () => {
     return { url, ca: readFileSync(ca, 'utf8'), requests: () => requests };
   }
 
-  it('passes when the certificate is trusted', async () => {
+  it('succeeds when the certificate is trusted', async () => {
     const { url, ca } = await tlsServer();
 
     const result = await connections({ ca: [ca] }).exchange(url, { method: 'GET', path: '/' });
@@ -175,7 +175,7 @@ describe.runIf(opensslFound)('an exchange over TLS', () => {
     expect(result).toMatchObject({ ok: true, answer: { status: 200, body: 'hello' } });
   });
 
-  it('was not sent when the certificate is not trusted: a write may go elsewhere', async () => {
+  it('reports not-sent for an untrusted certificate, so that a write can fail over', async () => {
     const { url, requests } = await tlsServer();
 
     const result = await connections().exchange(url, { method: 'PUT', path: '/', body: 'value=1' });
@@ -184,7 +184,7 @@ describe.runIf(opensslFound)('an exchange over TLS', () => {
     expect(requests()).toBe(0);
   });
 
-  it('was not sent when the other side never shakes hands, and does not wait for ever', async () => {
+  it('times out and reports not-sent when the server never completes the handshake', async () => {
     const { url } = await fakeTcp(() => undefined);
     const pool = connections({ dialTimeoutMs: 300 });
 
@@ -200,7 +200,7 @@ describe.runIf(opensslFound)('an exchange over TLS', () => {
     });
   });
 
-  it('checks the name of the endpoint, not the one that is dialled', async () => {
+  it("verifies the certificate against the endpoint's name, not the dialed address", async () => {
     const { url, ca } = await tlsServer();
     const pool = connections({ ca: [ca], dialMap: () => '127.0.0.1' });
 

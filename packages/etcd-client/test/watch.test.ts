@@ -82,8 +82,8 @@ async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await settle();
 }
 
-describe('a watch', () => {
-  it('begins with the next change, by an index that the cluster agrees on', async () => {
+describe('EtcdClient.watch', () => {
+  it('starts with the next change, using an index from a quorum read', async () => {
     const store = new FakeStore();
     store.change();
     const member = await store.member();
@@ -101,7 +101,7 @@ describe('a watch', () => {
     await events.return();
   });
 
-  it('replays from an index of the past and goes on live', async () => {
+  it('replays from a past index and continues with live events', async () => {
     const store = new FakeStore();
     for (let i = 0; i < 3; i += 1) store.change();
     const events = client([(await store.member()).url]).watch('/a', { waitIndex: 102 });
@@ -119,7 +119,7 @@ describe('a watch', () => {
     await events.return();
   });
 
-  it('loses and repeats nothing while members reset, break off, fail and end their polls', async () => {
+  it('neither loses nor repeats events while members reset, truncate, fail or end their polls', async () => {
     const seed = 20_260_731;
     console.log(`watch: seed ${seed}`);
     const prng = seededPrng(seed);
@@ -156,7 +156,7 @@ describe('a watch', () => {
     expect(seen).toEqual(Array.from({ length: 150 }, (_, i) => 101 + i));
   });
 
-  it('on a quiet key does not fall out of the history while others write', async () => {
+  it('keeps a watch on a quiet key within the history while other keys are written', async () => {
     const store = new FakeStore();
     const member = await store.member();
     const events = client([member.url]).watch('/a');
@@ -175,7 +175,7 @@ describe('a watch', () => {
     await events.return();
   });
 
-  it('believes an empty answer nothing when its end is not marked', async () => {
+  it('does not advance on an empty response whose end is not delimited', async () => {
     const store = new FakeStore();
     let cut = 0;
     store.mood = (response) => {
@@ -198,7 +198,7 @@ describe('a watch', () => {
     await events.return();
   });
 
-  it('ends with error 401 when the wanted history is gone: the state must be read anew', async () => {
+  it('fails with error 401 when the requested history has been cleared', async () => {
     const store = new FakeStore();
     store.othersWrite(5_000);
     const events = client([(await store.member()).url]).watch('/a', { waitIndex: 50 });
@@ -209,7 +209,7 @@ describe('a watch', () => {
     expect(await events.next()).toEqual({ value: undefined, done: true });
   });
 
-  it('ends when its signal aborts, closes its poll and blames no endpoint', async () => {
+  it('ends on abort, closes its long poll and does not mark the endpoint as failed', async () => {
     const store = new FakeStore();
     const members = [await store.member(), await store.member()];
     const etcd = client(members.map((member) => member.url));
@@ -224,13 +224,13 @@ describe('a watch', () => {
     expect(etcd.endpoints).toEqual(members.map((member) => member.url));
   });
 
-  it('without endpoints says so', async () => {
+  it('fails with E_NO_ENDPOINT when there are no endpoints', async () => {
     const first = client([]).watch('/a', { waitIndex: 5 }).next();
 
     await expect(first).rejects.toMatchObject({ code: 'E_NO_ENDPOINT' });
   });
 
-  it('refuses a server that gives no index to begin at', async () => {
+  it('rejects a response without an X-Etcd-Index header', async () => {
     const member = await fakeMember((response) => response.end('{}'));
 
     const first = client([member.url]).watch('/a').next();

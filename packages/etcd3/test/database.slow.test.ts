@@ -39,7 +39,7 @@ function read(path: string): Omit<DatabaseContent, 'revisions'> & { revisions: S
 }
 
 describe('a written database', () => {
-  it('is read as it was', () => {
+  it('round-trips its revisions, leases and progress', () => {
     const value = fc.tuple(fc.constantFrom('', 'a', '\u00ff'), fc.nat(9_000));
     const change = fc.record({ value, deleted: fc.boolean(), lease: fc.bigInt(-9n, 9n) });
     const lease = fc.record({ id: fc.bigInt(-99n, 99n), ttl: fc.nat(), remainingTtl: fc.nat() });
@@ -72,7 +72,7 @@ describe('a written database', () => {
     );
   });
 
-  it('has branches above branches when there are many keys', () => {
+  it('is read correctly with several levels of branch pages', () => {
     const revisions = Array.from({ length: 500 }, (_, index) => revision(index, 'x'.repeat(3_000)));
     using reader = new DatabaseReader(write({ revisions: () => revisions }));
     let count = 0;
@@ -80,7 +80,7 @@ describe('a written database', () => {
     expect(count).toBe(500);
   });
 
-  it('has a hash of the history up to each revision that is there', () => {
+  it('has a history hash for each existing revision', () => {
     const revisions = [2, 3, 4].map((number) => revision(number, 'x'));
     using reader = new DatabaseReader(write({ revisions: () => revisions }));
 
@@ -92,7 +92,7 @@ describe('a written database', () => {
     );
   });
 
-  it('is measured in steps', () => {
+  it('can be measured incrementally', () => {
     const revisions = [1, 2, 3].map((number) => revision(number, 'x'.repeat(5_000)));
     const content = { revisions: () => revisions, leases: [], progress };
     const file = new DatabaseFile(content);
@@ -101,14 +101,14 @@ describe('a written database', () => {
     expect(file.size).toBe(new DatabaseFile(content).size);
   });
 
-  it('is given up when the data changes under it', () => {
+  it('fails if the data changes while it is written', () => {
     let calls = 0;
     const revisions = (): StoredRevision[] => [revision(2, 'x'.repeat(9_000 * calls++))];
     expect(() => write({ revisions })).toThrow('The data changed while it was written.');
   });
 });
 
-it('a database that was restored with --bump-revision is at the bumped revision', () => {
+it('reports the bumped revision of a database that was restored with --bump-revision', () => {
   // etcd records the new revision with an empty value.
   const kv = { key: '', createRevision: 0, modRevision: 1003, version: 0, value: '', lease: 0n };
   const marker = { sub: 0, deleted: false, kv };
@@ -140,16 +140,16 @@ describe('a damaged database', () => {
     // The header is checked before the whole file is hashed.
     ['it has no valid header', () => Buffer.alloc(8192 + 32)],
     ['a page has the unexpected type 0', (bytes) => bare(bytes).fill(0, bytes.length - 4128)],
-  ])('is refused, since %s', (why, change) => {
+  ])('is rejected because %s', (why, change) => {
     expect(damage(change)).toThrow(why);
     expect(damage(change)).toThrow(expect.objectContaining({ code: 'E_DATABASE_DAMAGED' }));
   });
 
-  it('is read by its older head when the newer one was cut off', () => {
+  it('is read through the older meta page if the newer one is invalid', () => {
     expect(damage((bytes) => bare(bytes).fill(0, 4096, 8192))()).toMatchObject({ progress });
   });
 
-  it('with pages in a circle ends', () => {
+  it('is rejected if its pages form a cycle', () => {
     const circle = (bytes: Buffer): Buffer => {
       const root = bare(bytes).length - 4096;
       // A branch whose only child is itself.
@@ -163,10 +163,10 @@ describe('a damaged database', () => {
   });
 });
 
-if (noEtcd !== undefined) tellNotTested(`databases are not given to a real etcd: ${noEtcd}`);
+if (noEtcd !== undefined) tellNotTested(`databases are not checked against a real etcd: ${noEtcd}`);
 
 describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
-  it('goes on with what was read from its snapshot and written anew', async () => {
+  it('restores a database that was read from its snapshot and written again', async () => {
     const saved = join(folder, 'saved.db');
     const restored = join(folder, 'restored');
     const past = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z', revision: 5 });

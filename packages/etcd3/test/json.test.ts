@@ -27,7 +27,7 @@ import { messageOf } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 describe.each(messageTypes)('$name', (type) => {
-  it('comes back as it was written, in one piece and in many', () => {
+  it('round-trips through JSON, as a whole and in chunks', () => {
     const drawn = fc.tuple(
       fc.array(messageOf(type), { maxLength: 3 }),
       fc.integer({ min: 1, max: 50 }),
@@ -50,8 +50,8 @@ describe.each(messageTypes)('$name', (type) => {
   });
 });
 
-describe('writing', () => {
-  it('names fields as the .proto files do, and leaves zeros out', () => {
+describe('JSON encoding', () => {
+  it('uses the .proto field names and omits zero values', () => {
     const header = { clusterId: 11_131_296_019_258_106_784n, memberId: 5n, revision: 56 };
     const kv = { key: 'a', createRevision: 6, modRevision: 11, version: 2, value: '3' };
     expect(writeJson(rangeResponse, { header, kvs: [kv], more: false, count: 1 })).toBe(
@@ -61,18 +61,18 @@ describe('writing', () => {
     );
   });
 
-  it('says the type of an event only when it is a deletion', () => {
+  it("includes an event's type only for a deletion", () => {
     const events = [{ kv: { key: 'a' } }, { type: 1, kv: { key: 'a' } }] as const;
     expect(writeJsonResult(watchResponse, { events })).toBe(
       '{"result":{"events":[{"kv":{"key":"YQ=="}},{"type":"DELETE","kv":{"key":"YQ=="}}]}}\n',
     );
   });
 
-  it('writes the target of a compare with its zero', () => {
+  it('includes the compared field even if it is zero', () => {
     expect(writeJson(compare, { key: 'a' })).toBe('{"key":"YQ==", "version":"0"}');
   });
 
-  it('writes text as Go does', () => {
+  it('escapes strings as Go does', () => {
     const name = '<é&"\u2028>';
     expect(writeJson(member, { name })).toBe('{"name":"<é&\\"\u2028>"}');
     expect(writeJsonResult(member, { name })).toBe(
@@ -80,7 +80,7 @@ describe('writing', () => {
     );
   });
 
-  it('says why a call or a stream failed', () => {
+  it('encodes the error of a call or a stream', () => {
     expect(writeJsonFailure(failures.emptyKey)).toBe(
       '{"code":3, "message":"etcdserver: key is not provided"}',
     );
@@ -90,8 +90,8 @@ describe('writing', () => {
   });
 });
 
-describe('reading', () => {
-  it('takes names of both kinds, numbers as text, and enums by name or number', () => {
+describe('JSON decoding', () => {
+  it('accepts both name styles, numbers as strings, and enums by name or number', () => {
     const request =
       '{"key":"YQ==","rangeEnd":"Yg==","sort_order":"DESCEND","sortTarget":4,"limit":"7"}';
     expect(readJson(rangeRequest, request)).toMatchObject({
@@ -103,30 +103,30 @@ describe('reading', () => {
     });
   });
 
-  it('reads ids of 64 bits exactly, as numbers and as text', () => {
+  it('reads 64-bit IDs exactly, and integers in exponent form', () => {
     const body = '{"ID":7587862094993023501,"TTL":"1.0e1"}';
     expect(readJson(leaseGrantRequest, body)).toEqual({ id: 7_587_862_094_993_023_501n, ttl: 10 });
   });
 
-  it('takes null and unknown fields as absent, and no body as zeros', () => {
+  it('treats null and unknown fields as absent, and an empty body as all zeros', () => {
     const zeros = readJson(putRequest, '');
     expect(readJson(putRequest, '{"key":null,"foo":{"bar":[1,"{"]}}')).toEqual(zeros);
   });
 
-  it('takes both alphabets of base64, with and without padding, and line ends', () => {
+  it('accepts both base64 alphabets, with or without padding, and line breaks', () => {
     const keys = ['+/+/', '-_-_', 'YQ', 'YWI', 'YWI=', 'YW\\nI=\\n\\n\\n'];
     const bytes = keys.map((key) => readJson(putRequest, `{"key":"${key}"}`).key);
     expect(bytes).toEqual(['\u00fb\u00ff\u00bf', '\u00fb\u00ff\u00bf', 'a', 'ab', 'ab', 'ab']);
   });
 
-  it('takes an unknown word of an enum as its first one', () => {
+  it('maps an unknown enum name to the first value', () => {
     expect(readJson(rangeRequest, '{"sort_order":"UP","sortTarget":"MOD"}')).toMatchObject({
       sortOrder: 0,
       sortTarget: 3,
     });
   });
 
-  it('leaves alone what follows the first message', () => {
+  it('ignores whatever follows the first message', () => {
     expect(readJson(putRequest, '{"key":"YQ=="} {"key":"Yg=="} x').key).toBe('a');
   });
 
@@ -191,13 +191,13 @@ describe('reading', () => {
       Buffer.from('{"x":"ab\u00ff"}', 'latin1'),
       'syntax error (line 1:6): invalid UTF-8 in string',
     ],
-  ] as const)('says to %o of %s: %s', (type, body, message) => {
+  ] as const)('rejects a mismatch in %o for %s: %s', (type, body, message) => {
     const read = (): unknown => readJson(type as MessageType<object>, body);
     expect(read).toThrow(new JsonError(`proto:\u00a0${message}`));
   });
 
   it.each(['-1', '1e-1', '0.5', '1e999', '18446744073709551616', '"1e20"', '"01"', '""', '" 1"'])(
-    'takes no %s for a number of 64 bits without a sign',
+    'rejects %s as a uint64',
     (number) => {
       expect(() => readJson(member, `{"ID":${number}}`)).toThrow(
         /invalid value for uint64 field ID/,
@@ -210,7 +210,7 @@ describe('reading', () => {
     ['10e-1', 1n],
     ['"0.5e1"', 5n],
     ['18446744073709551615', 2n ** 64n - 1n],
-  ])('takes %s for %s', (number, id) => {
+  ])('parses %s as %s', (number, id) => {
     expect(readJson(member, `{"ID":${number}}`).id).toBe(id);
   });
 
@@ -227,11 +227,11 @@ describe('reading', () => {
     ['{"key":01}', "invalid character '1' after object key:value pair"],
     [String.raw`{"key":"\x"}`, "invalid character 'x' in string escape code"],
     ['x', "invalid character 'x' looking for beginning of value"],
-  ])('says of %s: %s', (body, message) => {
+  ])('reports the syntax error in %s: %s', (body, message) => {
     expect(() => readJson(putRequest, body)).toThrow(new JsonError(message));
   });
 
-  it('takes any text, or says in words what is wrong with it', () => {
+  it('throws only JsonError for arbitrary text', () => {
     const characters = fc.constantFrom(
       ...'{}[]":,\\ \n\'0e-+.ntrufalsé'.split(''),
       '"key"',
@@ -250,23 +250,23 @@ describe('reading', () => {
     );
   });
 
-  it.each(['[', '{"x":', '{"success":['])('refuses a pit of %s', (opening) => {
+  it.each(['[', '{"x":', '{"success":['])('rejects excessive nesting of %s', (opening) => {
     const pit = `{"x":${opening.repeat(100_000)}`;
     expect(() => readJson(putRequest, pit)).toThrow('exceeded max depth');
   });
 });
 
-describe('the end of a stream', () => {
+describe("a stream's error line", () => {
   it.each([
     '{"error":{"code":14,"message":"etcdserver: no leader"}}',
     '{"error":{"grpc_code":14,"http_code":503,"message":"etcdserver: no leader"}}',
-  ])('is read as etcd 3.6 and 3.4 tell it: %s', (line) => {
+  ])('is decoded in the formats of etcd 3.6 and 3.4: %s', (line) => {
     expect(readJsonResult(watchResponse, line)).toEqual({ failure: failures.noLeader });
   });
 });
 
-describe('reading piece by piece', () => {
-  it('gives a message as soon as it has ended', () => {
+describe('incremental JSON decoding', () => {
+  it('returns each message as soon as it is complete', () => {
     const reader = readJsonMessages(leaseKeepAliveRequest);
     expect(reader.push('{"ID":"5')).toEqual([]);
     expect(reader.push('"}\n{"ID":"6"}{')).toEqual([{ id: 5n }, { id: 6n }]);
@@ -274,7 +274,7 @@ describe('reading piece by piece', () => {
     reader.end();
   });
 
-  it('refuses at once what begins no message, and a body cut off at its end', () => {
+  it('rejects invalid input at once, and a truncated body at its end', () => {
     const refusal = "invalid character 'x' looking for beginning of value";
     expect(() => readJsonMessages(keyValue).push(' x')).toThrow(refusal);
     const behind = readJsonMessages(keyValue);

@@ -30,7 +30,7 @@ const kvs = Array.from({ length: 30_000 }, (_, index) => {
 });
 
 describe.each(messageTypes)('$name', (type) => {
-  it('has the same JSON in parts of any size', () => {
+  it('encodes to the same JSON with any part size', () => {
     const drawn = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
       fc.property(drawn, ([message, length]) => {
@@ -40,7 +40,7 @@ describe.each(messageTypes)('$name', (type) => {
     );
   });
 
-  it('has the same bytes in parts of any size', () => {
+  it('encodes to the same bytes with any part size', () => {
     const drawn = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
       fc.property(drawn, ([message, partBytes]) => {
@@ -63,7 +63,7 @@ it.each<[string, MessageType<object>, object]>([
     txnResponse,
     { responses: kvs.map((prevKv) => ({ responsePut: { prevKv } })) },
   ],
-])('%s comes in parts of some 64 KiB, and lets others have their turn', (_what, type, message) => {
+])('encodes %s in parts of about 64 KiB, and yields while measuring', (_what, type, message) => {
   const measuring = type.encodeInParts(message)!;
 
   expect(measuring.next().done).toBe(false);
@@ -78,7 +78,7 @@ it.each<[string, MessageType<object>, object]>([
   expect(Math.max(...texts.map((text) => text.length))).toBeLessThan(2 * 65_536);
 });
 
-it('a short message needs no parts', () => {
+it('does not split a short message into parts', () => {
   expect(rangeResponse.encodeInParts({})).toBeUndefined();
   expect(writeJsonInParts(rangeResponse, {})).toBeUndefined();
   expect(rangeResponse.encodeInParts({ kvs: kvs.slice(0, 1_000) })).toBeUndefined();
@@ -88,7 +88,7 @@ it('a short message needs no parts', () => {
   expect(keyValue.encodeInParts({ value: 'v'.repeat(1_000_000) })).toBeUndefined();
 });
 
-it('a message that changes while it is sent ends in an error, and harms no other', () => {
+it('throws if a message changes while it is sent, without affecting other messages', () => {
   const changing = kvs.slice(0, 5_000);
   const { next } = measured(rangeResponse.encodeInParts({ kvs: changing })!);
   changing[0] = { key: 'a longer key', modRevision: 0, value: 'v'.repeat(200) };

@@ -43,7 +43,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     return answer;
   }
 
-  it('answers writes alike', async () => {
+  it('responds to writes identically over gRPC and JSON', async () => {
     const kv = { key: 'a\u00ff\u0000', value: 'x'.repeat(300), prevKv: true };
     await same(rpcs.put, kv);
     await same(rpcs.put, { ...kv, value: '', lease: -5n });
@@ -67,7 +67,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     await same(rpcs.compact, { revision: 999 });
   });
 
-  it('answers ranges alike, whatever they ask for', async () => {
+  it('responds to arbitrary ranges identically over gRPC and JSON', async () => {
     for (const key of ['k1', 'k2', 'k3']) await same(rpcs.put, { key, value: `${key}\u0080` });
     const drawn = messageOf(rangeRequest).map((request) => ({
       ...request,
@@ -82,7 +82,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     );
   });
 
-  it('answers about leases and members alike', async () => {
+  it('responds to lease and member calls identically over gRPC and JSON', async () => {
     const id = -7n;
     expect(await once(rpcs.leaseGrant, { id, ttl: 5_000 })).toMatchObject({ id, ttl: 5_000 });
     await same(rpcs.leaseGrant, { id });
@@ -97,7 +97,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     await same(rpcs.moveLeader, { targetId: 1n });
   });
 
-  it('answers about alarms, users and roles alike', async () => {
+  it('responds to alarm and auth calls identically over gRPC and JSON', async () => {
     const alarm = { memberId: 3n, alarm: 2 };
     expect(await once(rpcs.alarm, { ...alarm, action: 1 })).toMatchObject({ alarms: [alarm] });
     await same(rpcs.alarm, { action: 0 });
@@ -124,7 +124,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
     await same(rpcs.authEnable, {});
   });
 
-  it('finds the same faults in bytes that are no message', async () => {
+  it('reports the same errors for malformed protobuf', async () => {
     const tags = [0x0a, 0x12, 0x18, 0x20, 0x7b, 0x7c, 0x1c, 0x00, 0x0d, 0x85, 0x01, 0xff];
     const byte = fc.oneof(fc.constantFrom(...tags), fc.nat(4), fc.nat(255));
     const words = 'grpc: error unmarshalling request: ';

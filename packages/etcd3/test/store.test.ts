@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 import type { Failure } from '../src/index.js';
 import { failures, rangeResponse, txnResponse } from '../src/index.js';
 
-it('every refusal of the store has a code and a text', () => {
+it('has a code and a message for every store error', () => {
   const known: Readonly<Record<MvccError, Failure>> = failures;
   expect(known.emptyKey.message).toBe('etcdserver: key is not provided');
 });
 
-it('answers of the store are encoded, with a header that says who answers', () => {
+it("encodes the store's responses, with the member's IDs added to the header", () => {
   const range: RangeResponse = { header: { revision: 4 }, kvs: [], more: false, count: 3 };
   const responses = [{ responseRange: range }];
   const txn: TxnResponse = { header: { revision: 4 }, succeeded: true, responses };

@@ -25,7 +25,7 @@ function hex(text: string): Buffer {
 }
 
 describe.each(messageTypes)('$name', (type) => {
-  it('comes back as it was encoded', () => {
+  it('round-trips through protobuf', () => {
     fc.assert(
       fc.property(messageOf(type), (message) => {
         expect(type.decode(type.encode(message))).toEqual(message);
@@ -33,13 +33,13 @@ describe.each(messageTypes)('$name', (type) => {
     );
   });
 
-  it('without bytes is a whole object of zeros', () => {
+  it('decodes empty input to all zero values', () => {
     const zeros = Object.entries(type.fields).map(([name, { zero }]) => [name, zero]);
     expect(type.decode(Buffer.alloc(0))).toStrictEqual(Object.fromEntries(zeros));
     expect(type.encode({})).toHaveLength(type.name === 'Compare' ? 2 : 0);
   });
 
-  it('takes any bytes, or says in words what is wrong with them', () => {
+  it('throws only WireError for arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
@@ -53,35 +53,35 @@ describe.each(messageTypes)('$name', (type) => {
 });
 
 describe('encode', () => {
-  it('leaves zero fields out', () => {
+  it('omits zero fields', () => {
     const put = { key: 'foo', value: '', lease: 0n, prevKv: false };
     expect(putRequest.encode(put)).toEqual(hex('0a 03 666f6f'));
   });
 
-  it('writes the chosen member of a oneof with its zero', () => {
+  it('writes the selected oneof field even if it is zero', () => {
     expect(compare.encode({ key: 'a', target: 0 })).toEqual(hex('1a0161 2000'));
     expect(compare.encode({ key: 'a', target: 3, value: '' })).toEqual(hex('1003 1a0161 3a00'));
     expect(requestOp.encode({ requestRange: {} })).toEqual(hex('0a00'));
     expect(watchRequest.encode({ progressRequest: {} })).toEqual(hex('1a00'));
   });
 
-  it('writes the end of a compared range with its number of two bytes', () => {
+  it('writes a two-byte tag for the range end of a compare', () => {
     const bytes = compare.encode({ key: 'a', rangeEnd: 'b', version: 1 });
     expect(bytes).toEqual(hex('1a0161 2001 8204 0162'));
   });
 
-  it('writes negative numbers with ten bytes', () => {
+  it('writes negative numbers as ten bytes', () => {
     expect(leaseGrantRequest.encode({ ttl: -1 })).toEqual(hex('08 ffffffffffffffffff01'));
     expect(leaseGrantRequest.encode({ id: -1n })).toEqual(hex('10 ffffffffffffffffff01'));
   });
 
-  it('keeps the greatest limit positive', () => {
+  it('keeps the maximum int64 positive', () => {
     const greatest = hex('18 ffffffffffffffff7f');
     const { limit } = rangeRequest.decode(greatest);
     expect(rangeRequest.encode({ limit })).toEqual(greatest);
   });
 
-  it('takes messages of any length', () => {
+  it('handles messages of several megabytes', () => {
     const value = 'x'.repeat(3_000_000);
     const kvs = [{ key: 'a', value }, { key: 'b' }, { key: 'c', value }];
     const sizes = rangeResponse
@@ -93,19 +93,19 @@ describe('encode', () => {
 });
 
 describe('decode', () => {
-  it('passes unknown fields, groups of them too', () => {
+  it('skips unknown fields, including groups', () => {
     const unknown = '9801 05' + '9a01 02 ffff' + '9901 0102030405060708' + '9d01 01020304';
     const group = '9b01 0805 9b01 9c01 9c01';
     const bytes = hex(`${unknown} 0a0161 ${group} 120162`);
     expect(putRequest.decode(bytes)).toMatchObject({ key: 'a', value: 'b' });
   });
 
-  it('reads lists of numbers packed and one by one', () => {
+  it('reads repeated numbers both packed and unpacked', () => {
     expect(watchCreateRequest.decode(hex('2a 02 0001')).filters).toEqual([0, 1]);
     expect(watchCreateRequest.decode(hex('2800 2801')).filters).toEqual([0, 1]);
   });
 
-  it('joins the parts of a message', () => {
+  it('merges concatenated messages', () => {
     // This lets a server encode events once and combine them with each watcher's own fields.
     const head = watchResponse.encode({ header: { revision: 7 }, watchId: 3 });
     const events = watchResponse.encode({ events: [{ kv: { key: 'a' } }] });
@@ -116,7 +116,7 @@ describe('decode', () => {
     expect(watchResponse.decode(halves).header).toMatchObject({ clusterId: 1n, revision: 2 });
   });
 
-  it('keeps the last member of a oneof', () => {
+  it('keeps the last field of a oneof', () => {
     const both = Buffer.concat([
       requestOp.encode({ requestPut: { key: 'a' } }),
       requestOp.encode({ requestRange: { key: 'b' } }),
@@ -126,12 +126,12 @@ describe('decode', () => {
     expect(compare.decode(hex('2005 3003'))).toMatchObject({ version: 0, modRevision: 3 });
   });
 
-  it('reads ids of 64 bits exactly', () => {
+  it('reads 64-bit IDs exactly', () => {
     const header = { clusterId: 2n ** 64n - 1n, memberId: 7_550_111_310_386_227_130n };
     expect(responseHeader.decode(responseHeader.encode(header))).toMatchObject(header);
   });
 
-  it('reads no byte beyond the message within', () => {
+  it('does not read past the end of a nested message', () => {
     // The nested message ends in the middle of a varint, although more bytes follow.
     expect(() => requestOp.decode(hex('0a02 18ff 01'))).toThrow('unexpected EOF');
   });
@@ -147,11 +147,11 @@ describe('decode', () => {
     ['0c', 'proto: PutRequest: wiretype end group for non-group'],
     ['02', 'proto: PutRequest: illegal tag 0 (wire type 2)'],
     ['9f01', 'proto: illegal wireType 7'],
-  ])('says of %s: %s', (bytes, message) => {
+  ])('rejects %s: %s', (bytes, message) => {
     expect(() => putRequest.decode(hex(bytes))).toThrow(new WireError(message));
   });
 
-  it('takes transactions within transactions as deep as etcd allows, and no pit', () => {
+  it('accepts transactions nested as deep as etcd allows, but limits the depth', () => {
     expect(depthOf(txnRequest.decode(nested(200)))).toBe(200);
     expect(() => txnRequest.decode(nested(600))).toThrow('exceeded maximum recursion depth');
   });

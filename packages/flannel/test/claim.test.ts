@@ -16,8 +16,8 @@ beforeEach(() => {
   network = new TestNetwork(store());
 });
 
-describe('a node', () => {
-  it('gets a subnet of its own, also when two hundred come at once', async () => {
+describe('claimSubnet', () => {
+  it('gives each node a distinct subnet, even when 200 claim at once', async () => {
     // With this limit, all nodes read the leases before the first one writes.
     const etcd = intercepted(store(), atMost(8));
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
@@ -35,7 +35,7 @@ describe('a node', () => {
     expect(await network.values()).toEqual(Object.fromEntries(expected));
   });
 
-  it('gets the one that it has, for another day', async () => {
+  it("keeps a node's existing lease, and renews it if less than half of its TTL remains", async () => {
     await network.write('10.1.7.0-24', '{"PublicIP":"10.0.0.1","BackendType":"udp"}', 100);
     await network.write('10.1.8.0-24', '{"PublicIP":"10.0.0.2"}', leaseSeconds / 2 + 100);
 
@@ -48,7 +48,7 @@ describe('a node', () => {
     expect(await network.ttlOf('10.1.8.0-24')).toBeLessThanOrEqual(leaseSeconds / 2 + 100);
   });
 
-  it('gets what is reserved for it, and that stays reserved', async () => {
+  it("uses the node's reservation, which keeps having no TTL", async () => {
     await network.write('10.1.7.0-24', '{"PublicIP":"10.0.0.1"}');
 
     expect(await claim(network.node('10.0.0.1', { nodeId: 'a' }))).toBe('10.1.7.0/24');
@@ -59,7 +59,7 @@ describe('a node', () => {
     expect(await network.ttlOf('10.1.7.0-24')).toBeUndefined();
   });
 
-  it('gives back a lease that the configuration no longer offers, but no reservation', async () => {
+  it('releases a lease that no longer fits the configuration, but keeps a reservation', async () => {
     await network.write('10.1.7.0-24', '{"PublicIP":"10.0.0.1"}', 100);
     await network.write('10.1.8.0-24', '{"PublicIP":"10.0.0.1"}');
     const config = { Network: '10.1.0.0/16', SubnetLen: 28, SubnetMin: '10.1.7.0' };
@@ -72,13 +72,13 @@ describe('a node', () => {
     );
   });
 
-  it('gets the subnet that it had before, unless another has it', async () => {
+  it("returns the node's previous subnet, unless it is taken or outside the network", async () => {
     expect(await claim(network.node('10.0.0.1'), '10.1.250.0/24')).toBe('10.1.250.0/24');
     expect(await claim(network.node('10.0.0.2'), '10.1.250.0/24')).not.toBe('10.1.250.0/24');
     expect(await claim(network.node('10.0.0.3'), '10.9.0.0/24')).toMatch(/^10\.1\./);
   });
 
-  it('is told when there is no subnet left', async () => {
+  it('fails with E_OUT_OF_SUBNETS when no subnet is left', async () => {
     const config = { Network: '10.1.0.0/24' };
     await claim(network.node('10.0.0.1', { config }));
 
@@ -88,7 +88,7 @@ describe('a node', () => {
     });
   });
 
-  it('tries again ten times when others are faster, and not when the store fails', async () => {
+  it('makes ten attempts when it loses races, but does not retry a store error', async () => {
     const tries: string[] = [];
     const claimWith = (before: (key: string) => Promise<unknown>): Promise<string> => {
       const etcd = intercepted(store(), async (send, method, key) => {
@@ -114,7 +114,7 @@ describe('a node', () => {
     expect(tries).toHaveLength(1);
   });
 
-  it('is refused while a node lives that has its address', async () => {
+  it('fails while a live node has the same address', async () => {
     const text = '{"PublicIP":"10.0.0.1","NodeID":"a"}';
     await network.write('10.1.7.0-24', text, 100);
 

@@ -15,7 +15,7 @@ FLANNEL_IPMASQ=false
 `;
 const settings = parseSubnetFile(text);
 
-it('the file of the subnet is that of flannel, and nothing is beside it', () => {
+it("writes the subnet file in flannel's format, and leaves no other file behind", () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
   const path = join(folder, 'run/subnet.env');
 
@@ -27,12 +27,12 @@ it('the file of the subnet is that of flannel, and nothing is beside it', () => 
   rmSync(folder, { recursive: true });
 });
 
-it('a file that a person has saved says the same', () => {
+it('parses a subnet file with CRLF line endings, trailing spaces and quotes', () => {
   const saved = text.replaceAll('\n', ' \r\n').replace('1450', '"1450"');
   expect(parseSubnetFile(saved)).toEqual(settings);
 });
 
-it('a file that lacks a value is refused with its name', () => {
+it('rejects a subnet file with an invalid value, and names the variable', () => {
   expect(() => parseSubnetFile(text.replace('MTU=1450', 'MTU=$(id)'))).toThrow(
     expect.objectContaining({
       code: 'E_SUBNET_FILE',
@@ -41,7 +41,7 @@ it('a file that lacks a value is refused with its name', () => {
   );
 });
 
-it('the options of Docker are those of flannel', () => {
+it('generates the same Docker options as flannel', () => {
   const combined = { name: 'DOCKER_OPTS', before: '' };
   expect(dockerOptions(settings, { single: true, combined, withIpMasq: true }))
     .toBe(`DOCKER_OPT_BIP="--bip=10.210.44.1/24"
@@ -51,7 +51,7 @@ DOCKER_OPTS=" --bip=10.210.44.1/24 --ip-masq=true --mtu=1450"
 `);
 });
 
-it('Docker leaves masquerading to flannel, and keeps the options that it has', () => {
+it("disables Docker's masquerading when flannel masquerades, and keeps existing options", () => {
   const masquerading = { ...settings, ipMasq: true };
   expect(dockerOptions(masquerading, { single: true, withIpMasq: true })).toContain(
     'DOCKER_OPT_IPMASQ="--ip-masq=false"\n',
@@ -62,7 +62,7 @@ it('Docker leaves masquerading to flannel, and keeps the options that it has', (
   );
 });
 
-it('mk-docker-opts refuses a subnet file above 64 KiB', () => {
+it('rejects a subnet file above 64 KiB in mk-docker-opts', () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'subnet.env');

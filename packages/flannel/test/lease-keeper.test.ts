@@ -16,8 +16,8 @@ afterEach(() => network.close());
 const one = { previous: parseSubnet('10.1.1.0/24') };
 const two = { previous: parseSubnet('10.1.2.0/24') };
 
-describe('a node keeps its subnet', () => {
-  it('when its lease is deleted', async () => {
+describe('keeping a subnet', () => {
+  it('recreates a deleted lease', async () => {
     const { subnets } = network.start(network.node('10.0.0.1'), one);
     await network.until(() => expect(subnets).toEqual(['10.1.1.0/24']));
 
@@ -29,7 +29,7 @@ describe('a node keeps its subnet', () => {
     expect(subnets).toHaveLength(1);
   });
 
-  it('by a renewal when half of its day is over', async () => {
+  it('renews the lease when half of its TTL has passed', async () => {
     const { subnets } = network.start(network.node('10.0.0.1'), one);
     await network.until(() => expect(subnets).toHaveLength(1));
 
@@ -40,7 +40,7 @@ describe('a node keeps its subnet', () => {
     });
   });
 
-  it('when its lease expires while it cannot reach the store, which is told once', async () => {
+  it('recreates a lease that expired while the store was unreachable, and logs the outage once', async () => {
     let isDown = false;
     const etcd = intercepted(store(), (send) => {
       const failure = new ClientError('E_NO_ENDPOINT', 'the store is down');
@@ -67,7 +67,7 @@ describe('a node keeps its subnet', () => {
   });
 });
 
-it('a node gets another subnet when its own was given to another node', async () => {
+it('acquires another subnet when its own was given to another node', async () => {
   const { subnets, log } = network.start(network.node('10.0.0.1'), one);
   await network.until(() => expect(subnets).toHaveLength(1));
 
@@ -85,8 +85,8 @@ it('a node gets another subnet when its own was given to another node', async ()
   });
 });
 
-describe('a node learns of others', () => {
-  it('each change once, and no renewal', async () => {
+describe('leases of other nodes', () => {
+  it('reports each change once, and ignores renewals', async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
     const { news } = network.start(network.node('10.0.0.1'), one);
     await network.until(() => expect(news).toEqual(['+10.1.3.0/24 10.0.0.3']));
@@ -100,7 +100,7 @@ describe('a node learns of others', () => {
     expect(news.slice(1)).toEqual(['+10.1.2.0/24 10.0.0.2', '-10.1.3.0/24']);
   });
 
-  it('also when the store has forgotten the change of an owner', async () => {
+  it('reports changes even when the store has cleared their history', async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
     await network.write('10.1.4.0-24', '{"PublicIP":"10.0.0.4"}');
     const client = store();
@@ -138,8 +138,8 @@ describe('a node learns of others', () => {
   });
 });
 
-describe('a node with the address of another', () => {
-  it('is refused while that lives, and told whose the address is', async () => {
+describe('a node with the same address as another', () => {
+  it('gets no subnet while the other is alive, and logs which node has the address', async () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), one);
     await network.until(() => expect(first.subnets).toHaveLength(1));
 
@@ -162,7 +162,7 @@ describe('a node with the address of another', () => {
     expect(first.subnets).toHaveLength(1);
   });
 
-  it('gets its subnet when nobody answers', async () => {
+  it('takes over the subnet when the other does not respond', async () => {
     await network.write('10.1.5.0-24', '{"PublicIP":"10.0.0.1","NodeID":"a"}', 100);
 
     const { subnets } = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
@@ -174,7 +174,7 @@ describe('a node with the address of another', () => {
     });
   });
 
-  it('is refused also when both came at the same time', async () => {
+  it('rejects exactly one of two nodes that start at the same time', async () => {
     const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), one);
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }), two);
 

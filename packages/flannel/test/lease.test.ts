@@ -21,8 +21,8 @@ const leaseOf = (name: string, value = '{"PublicIP":"10.0.0.1"}', dir = false): 
     modifiedIndex: 2,
   });
 
-describe('a lease', () => {
-  it('is written as flannel writes it, with the id of the node behind', () => {
+describe('the lease format', () => {
+  it("matches flannel's, with the node ID appended", () => {
     expect(leaseText({ publicIp: '10.209.0.1' })).toBe('{"PublicIP":"10.209.0.1"}');
     expect(leaseText({ publicIp: '10.209.0.1', nodeId: 'a1' })).toBe(
       '{"PublicIP":"10.209.0.1","NodeID":"a1"}',
@@ -30,7 +30,7 @@ describe('a lease', () => {
     expect(leaseName(subnetOf('10.210.44.0/24'))).toBe('10.210.44.0-24');
   });
 
-  it('is read from what any flannel writes', () => {
+  it('parses what any flannel version writes', () => {
     const text =
       '{"PublicIP":"10.0.0.2","PublicIPv6":null,"BackendType":"vxlan","BackendData":{"VNI":1}}';
     expect(leaseOf('10.1.2.0-24&fd00:1::-64', text)).toMatchObject({
@@ -41,20 +41,20 @@ describe('a lease', () => {
     });
   });
 
-  it('takes its subnet also where its value cannot be read', () => {
+  it('keeps the subnet taken even if the value cannot be parsed', () => {
     for (const value of ['', '{', 'null', '{"PublicIP":7}', '{"PublicIP":"here"}']) {
       expect(leaseOf('10.1.2.0-24', value)).toMatchObject({ holder: undefined });
     }
   });
 
-  it('is none where the key names no subnet', () => {
+  it('ignores keys that do not name a subnet', () => {
     const names = ['notes', '10.1.2-24', '10.1.2.999-24', '10.1.2.0-33'];
     expect(names.map((name) => leaseOf(name))).toEqual(names.map(() => undefined));
     expect(leaseOf('10.1.2.0-24', '', true)).toBeUndefined();
   });
 });
 
-it('two readings differ in leases that are new, gone, or have another value', () => {
+it('finds added, removed and changed leases between two reads', () => {
   const read = (...names: readonly (readonly [string, string?])[]): readonly Lease[] =>
     names.map(([name, value]) => leaseOf(name, value)).filter((lease) => lease !== undefined);
   const before = read(['10.1.1.0-24'], ['10.1.2.0-24'], ['10.1.3.0-24']);
@@ -67,11 +67,11 @@ it('two readings differ in leases that are new, gone, or have another value', ()
   expect(leaseChanges(after, after)).toEqual({ added: [], removed: [] });
 });
 
-describe('free subnets', () => {
+describe('freeSubnets', () => {
   const freeIn = (config: object, ...taken: readonly string[]): readonly string[] =>
     freeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(subnetOf)).map(formatSubnet);
 
-  it('are those that no lease overlaps, whatever its length is', () => {
+  it('returns the subnets that overlap no lease of any prefix length', () => {
     const config = { Network: '10.1.0.0/21', SubnetMax: '10.1.6.0' };
     expect(freeIn(config)).toHaveLength(6);
     expect(freeIn(config, '10.1.4.0/23', '10.1.2.64/26', '10.1.2.0/26', '10.9.0.0/24')).toEqual([
@@ -82,12 +82,12 @@ describe('free subnets', () => {
     expect(freeIn(config, '10.0.0.0/8')).toEqual([]);
   });
 
-  it('are the first hundred of many', () => {
+  it('returns at most the first 100', () => {
     const free = freeIn({ Network: '10.0.0.0/8' }, '10.0.1.0/24');
     expect([free.length, free[0], free.at(-1)]).toEqual([100, '10.0.2.0/24', '10.0.101.0/24']);
   });
 
-  it('are what a slow comparison finds, too', () => {
+  it('agrees with a brute-force search', () => {
     const config = parseNetworkConfig('{"Network":"10.1.0.0/24","SubnetLen":28}');
     const all = freeSubnets(config, []);
     for (let first = 0; first < 256; first += 4) {

@@ -8,7 +8,7 @@ const read = (fields: object): string => {
   return `${formatSubnet(config.network)}: /${config.subnetLength} from ${range}`;
 };
 
-describe('the configuration of a network', () => {
+describe('parseNetworkConfig', () => {
   it.each([
     [{ Network: '10.1.0.0/16' }, '10.1.0.0/16: /24 from 10.1.1.0 to 10.1.255.0'],
     [{ Network: '10.1.2.3/16' }, '10.1.0.0/16: /24 from 10.1.1.0 to 10.1.255.0'],
@@ -26,16 +26,16 @@ describe('the configuration of a network', () => {
       { Network: '10.1.0.0/16', SubnetLen: 16, SubnetMin: '10.1.0.0' },
       '10.1.0.0/16: /16 from 10.1.0.0 to 10.1.0.0',
     ],
-  ])('gives %j the subnets %s', (fields, expected) => {
+  ])('parses %j as %s', (fields, expected) => {
     expect(read(fields)).toBe(expected);
   });
 
-  it('matches names without case, and ignores fields that it does not know', () => {
+  it('matches field names case-insensitively, and ignores unknown fields', () => {
     const fields = { network: '10.1.0.0/16', SUBNETLEN: 25, subnetMin: null, EnableIPv6: true };
     expect(read(fields)).toBe('10.1.0.0/16: /25 from 10.1.0.128 to 10.1.255.128');
   });
 
-  it('has the backend vxlan where it names none, as flannel has it today', () => {
+  it('defaults to the vxlan backend, as current flannel does', () => {
     const typeOf = (more: object): string =>
       parseNetworkConfig(JSON.stringify({ Network: '10.1.0.0/16', ...more })).backendType;
     expect([typeOf({}), typeOf({ Backend: { type: 'alloc' } }), typeOf({ Backend: {} })]).toEqual([
@@ -66,13 +66,13 @@ describe('the configuration of a network', () => {
     [{ SubnetMin: 7 }, 'SubnetMin is 7, but must be an IPv4 address'],
     [{ Backend: 'alloc' }, 'Backend is not a JSON object'],
     [{ Backend: { Type: 1 } }, 'Backend.Type is 1, but must be a string'],
-  ])('of 10.1.0.0/16 with %j is refused', (fields, message) => {
+  ])('rejects 10.1.0.0/16 with %j', (fields, message) => {
     expect(() => read({ Network: '10.1.0.0/16', ...fields })).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
     );
   });
 
-  it('is refused where it is no object, or no JSON at all', () => {
+  it('rejects invalid JSON, and JSON that is not an object', () => {
     expect(() => read([])).toThrow('the configuration is not a JSON object');
     expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(
       /^it is not valid JSON: .*1/,

@@ -15,14 +15,14 @@ import { useStore } from './support/store.js';
 const mebibyte = 1024 * 1024;
 const client = useStore();
 
-describe('a cluster', () => {
+describe('input limits of fleetctl and the API', () => {
   let world: World;
   beforeEach(async () => {
     world = await World.start(client());
   });
   afterEach(() => world.close());
 
-  it('gets no unit file above 1 MiB from fleetctl', async () => {
+  it('rejects a unit file larger than 1 MiB in fleetctl', async () => {
     world.write('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
 
     const { code, stderr } = await world.run('submit ./a.service');
@@ -31,7 +31,7 @@ describe('a cluster', () => {
     expect(code).toBe(1);
   });
 
-  it('gets nothing from a fleetctl that is interrupted while it reads a pipe', async () => {
+  it('submits nothing if fleetctl is interrupted while reading a pipe', async () => {
     const path = join(world.folder, 'a.service');
     execFileSync('mkfifo', [path]);
     const interrupted = new AbortController();
@@ -46,7 +46,7 @@ describe('a cluster', () => {
     expect([code, await world.textOf('a.service')]).toEqual([130, undefined]);
   });
 
-  it('refuses a request body above 1 MiB, and names the limit', async () => {
+  it('rejects a request body larger than 1 MiB, naming the limit', async () => {
     const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
 
     const { status, body } = await world.api.ask('PUT', '/fleet/v1/units/a.service', {
@@ -59,11 +59,11 @@ describe('a cluster', () => {
   });
 });
 
-it('a unit with 300,000 options is parsed', () => {
+it('parses a unit with 300,000 options', () => {
   expect(parseUnitText(`[Service]\n${'A=\n'.repeat(300_000)}`)).toHaveLength(300_000);
 });
 
-it('a unit may name 1,000 other units in [X-Fleet]', () => {
+it('allows at most 1,000 unit references in [X-Fleet]', () => {
   const problemOf = (count: number): string | undefined =>
     unitProblem('a.service', parseUnitText(`[X-Fleet]\n${'Conflicts=b.service\n'.repeat(count)}`));
 
@@ -71,7 +71,7 @@ it('a unit may name 1,000 other units in [X-Fleet]', () => {
   expect(problemOf(1_001)).toContain('have 1001 entries, more than the limit of 1000');
 });
 
-it('fleetd refuses a configuration above 1 MiB, and a machine ID file above 64 KiB', () => {
+it('rejects a fleetd configuration larger than 1 MiB, and a machine ID file larger than 64 KiB', () => {
   const file = join(newFolder(), 'file');
   writeFileSync(file, 'a'.repeat(mebibyte + 1));
 

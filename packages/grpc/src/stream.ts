@@ -134,7 +134,9 @@ export abstract class Stream {
     if (part instanceof Uint8Array) return part.length;
     const bytes = part.next();
     if (bytes.length === 0 || bytes.length > part.bytes) {
-      throw new Error(`A long message gave ${bytes.length} bytes where ${part.bytes} were left.`);
+      throw new Error(
+        `A long message produced ${bytes.length} bytes where ${part.bytes} were left.`,
+      );
     }
     part.hasBegun = true;
     part.bytes -= bytes.length;

@@ -11,7 +11,7 @@ import { framed, startServer } from './support/server.js';
 const methods = { '/s.S/Echo': { unary: (request: Buffer) => request } };
 const noBytes = Buffer.alloc(0);
 
-it('an answer is three frames, byte by byte', async () => {
+it('sends a unary response as exactly these three frames', async () => {
   await using server = await startServer(methods);
   using client = await RawClient.open(server.port);
 
@@ -32,7 +32,7 @@ it('an answer is three frames, byte by byte', async () => {
   ]);
 });
 
-it('frames are understood wherever the network cuts them', async () => {
+it('parses frames regardless of packet boundaries', async () => {
   await using server = await startServer(methods);
   const whole = Buffer.concat([
     clientPreface,
@@ -64,7 +64,7 @@ it('frames are understood wherever the network cuts them', async () => {
   );
 });
 
-it('padding, priorities and CONTINUATION are read', async () => {
+it('accepts padding, priorities and CONTINUATION frames', async () => {
   await using server = await startServer(methods);
   using client = await RawClient.open(server.port);
   const block = requestHead(1, '/s.S/Echo').subarray(9);
@@ -92,7 +92,7 @@ it('padding, priorities and CONTINUATION are read', async () => {
   expect((await client.next('data', 1)).payload).toEqual(framed('padded'));
 });
 
-it('a client that takes no header table hears of it in the first block', async () => {
+it('confirms a header table size of 0 in the first header block only', async () => {
   await using server = await startServer(methods);
   using client = await RawClient.open(server.port, Buffer.from('000100000000', 'hex'));
 
@@ -102,34 +102,34 @@ it('a client that takes no header table hears of it in the first block', async (
   expect((await client.next('headers', 1)).payload[0]).toBe(0);
 });
 
-describe('the connection ends with the right code for', () => {
+describe('connection errors', () => {
   const settings = (hex: string): Buffer =>
     frameOf(frameType.settings, 0, 0, Buffer.from(hex, 'hex'));
   const head = requestHead(1, '/s.S/Echo');
   const openHead = frameOf(frameType.headers, 0, 1, head.subarray(9));
 
   it.each([
-    ['data without a stream', 1, [data(1, noBytes)]],
+    ['DATA on an unopened stream', 1, [data(1, noBytes)]],
     ['a stream with an even id', 1, [requestHead(2, '/s.S/Echo')]],
     ['a frame above 16 KiB', 6, [data(1, Buffer.alloc(16_385))]],
     ['more padding than payload', 1, [head, frameOf(frameType.data, 8, 1, Buffer.of(9, 0))]],
     ['HEADERS too short for their priority', 1, [frameOf(frameType.headers, 0x24, 1, noBytes)]],
     ['a frame within a header block', 1, [openHead, data(1, noBytes)]],
-    ['CONTINUATION of nothing', 1, [frameOf(frameType.continuation, 4, 1, noBytes)]],
+    ['CONTINUATION without HEADERS', 1, [frameOf(frameType.continuation, 4, 1, noBytes)]],
     ['PUSH_PROMISE', 1, [frameOf(frameType.pushPromise, 4, 1, noBytes)]],
-    ['a wrong header block', 9, [frameOf(frameType.headers, 4, 1, Buffer.of(0x80))]],
-    ['SETTINGS of a stream', 1, [frameOf(frameType.settings, 0, 1, noBytes)]],
-    ['SETTINGS of a wrong size', 6, [settings('00')]],
-    ['frames smaller than any may be', 1, [settings('000500000001')]],
-    ['a window too large in SETTINGS', 3, [settings('000480000000')]],
-    ['a connection window too large', 3, [number('windowUpdate', 0, 2 ** 31 - 1)]],
-    ['a window that grows by nothing', 1, [number('windowUpdate', 0, 0)]],
+    ['an invalid header block', 9, [frameOf(frameType.headers, 4, 1, Buffer.of(0x80))]],
+    ['SETTINGS on a stream', 1, [frameOf(frameType.settings, 0, 1, noBytes)]],
+    ['SETTINGS with an invalid size', 6, [settings('00')]],
+    ['a maximum frame size below the minimum', 1, [settings('000500000001')]],
+    ['an oversized initial window in SETTINGS', 3, [settings('000480000000')]],
+    ['an overflowing connection window', 3, [number('windowUpdate', 0, 2 ** 31 - 1)]],
+    ['a window increment of 0', 1, [number('windowUpdate', 0, 0)]],
     ['WINDOW_UPDATE without a stream', 1, [number('windowUpdate', 1, 1)]],
     ['RST_STREAM without a stream', 1, [number('reset', 1, 8)]],
-    ['RST_STREAM of a wrong size', 6, [frameOf(frameType.reset, 0, 1, noBytes)]],
-    ['PING of a stream', 1, [frameOf(frameType.ping, 0, 1, Buffer.alloc(8))]],
-    ['PING of a wrong size', 6, [frameOf(frameType.ping, 0, 0, noBytes)]],
-  ])('%s', async (_what, code, frames) => {
+    ['RST_STREAM with an invalid size', 6, [frameOf(frameType.reset, 0, 1, noBytes)]],
+    ['PING on a stream', 1, [frameOf(frameType.ping, 0, 1, Buffer.alloc(8))]],
+    ['PING with an invalid size', 6, [frameOf(frameType.ping, 0, 0, noBytes)]],
+  ])('sends GOAWAY with the right code for %s', async (_what, code, frames) => {
     await using server = await startServer(methods);
     using client = await RawClient.open(server.port);
 
@@ -139,7 +139,7 @@ describe('the connection ends with the right code for', () => {
     expect(server.errors).toEqual([]);
   });
 
-  it('another protocol', async () => {
+  it('sends GOAWAY for the preface of another protocol', async () => {
     await using server = await startServer(methods);
     using client = new RawClient(connect(server.port, '127.0.0.1'));
 
@@ -149,29 +149,29 @@ describe('the connection ends with the right code for', () => {
   });
 });
 
-describe('only the stream is reset for', () => {
+describe('stream errors', () => {
   it.each([
     [
       'a request that is not gRPC',
       1,
       [requestHead(1, '/version', { 'content-type': 'text/plain' })],
     ],
-    ['capitals in a header', 1, [requestHead(1, '/s.S/Echo', { Token: 'a' })]],
-    ['a header of HTTP/1.1', 1, [requestHead(1, '/s.S/Echo', { connection: 'close' })]],
-    ['a line end in a header', 1, [requestHead(1, '/s.S/Echo', { a: 'b\r\nc: d' })]],
-    ['a second path', 1, [requestHead(1, '/s.S/Echo', { ':path': '/b' })]],
+    ['an uppercase header name', 1, [requestHead(1, '/s.S/Echo', { Token: 'a' })]],
+    ['a connection-specific header', 1, [requestHead(1, '/s.S/Echo', { connection: 'close' })]],
+    ['a line break in a header value', 1, [requestHead(1, '/s.S/Echo', { a: 'b\r\nc: d' })]],
+    ['a duplicate :path', 1, [requestHead(1, '/s.S/Echo', { ':path': '/b' })]],
     [
-      'a stream window that grows by nothing',
+      'a stream window increment of 0',
       1,
       [requestHead(1, '/s.S/Echo'), number('windowUpdate', 1, 0)],
     ],
     [
-      'a stream window too large',
+      'an overflowing stream window',
       3,
       [requestHead(1, '/s.S/Echo'), number('windowUpdate', 1, 2 ** 31 - 1)],
     ],
-    ['headers behind data that end nothing', 1, [requestHead(1, '/s.S/Echo'), requestHead(1, '/')]],
-  ])('%s', async (_what, code, frames) => {
+    ['trailers without END_STREAM', 1, [requestHead(1, '/s.S/Echo'), requestHead(1, '/')]],
+  ])('resets only the stream for %s', async (_what, code, frames) => {
     await using server = await startServer(methods);
     using client = await RawClient.open(server.port);
 
@@ -182,7 +182,7 @@ describe('only the stream is reset for', () => {
   });
 });
 
-it('frames that are unknown, late or of no use are passed over', async () => {
+it('ignores unknown frames, PRIORITY, and frames for a closed stream', async () => {
   await using server = await startServer(methods);
   using client = await RawClient.open(server.port);
 
@@ -202,7 +202,7 @@ it('frames that are unknown, late or of no use are passed over', async () => {
   expect((await client.next('data', 3)).payload).toEqual(framed('second'));
 });
 
-it('no bytes at all break the server', async () => {
+it('survives random sequences of frames', async () => {
   await using server = await startServer(methods);
   const anyFrame = fc
     .tuple(fc.nat(10), fc.nat(255), fc.nat(8), fc.uint8Array({ maxLength: 40 }))

@@ -21,7 +21,7 @@ function unary(client: Client, path: string, request: string): Promise<string> {
   });
 }
 
-it('unary calls are answered, at once and later', async () => {
+it('serves concurrent unary calls to synchronous and asynchronous methods', async () => {
   await using server = await startServer({
     '/s.S/Echo': { unary: (request) => request },
     '/s.S/Late': { unary: (request) => Promise.resolve(request) },
@@ -38,7 +38,7 @@ it('unary calls are answered, at once and later', async () => {
   expect(answers).toEqual(requests);
 });
 
-it('an error is the ServiceError of the client', async () => {
+it('delivers a GrpcError to the client as a ServiceError', async () => {
   await using server = await startServer({
     '/s.S/Fail': {
       unary() {
@@ -54,7 +54,7 @@ it('an error is the ServiceError of the client', async () => {
   expect([code, details]).toEqual([status.INVALID_ARGUMENT, 'etcdserver: key is not provided']);
 });
 
-it('messages go both ways until both sides have ended', async () => {
+it('streams messages in both directions until both sides end', async () => {
   await using server = await startServer({
     '/s.S/Chat': {
       stream(call) {

@@ -26,21 +26,21 @@ it.each([
     ]).flat(),
   ],
   [
-    'parts of a header block',
+    'CONTINUATION frames',
     [
       frameOf(frameType.headers, 0, 1, noBytes),
       ...Array<Buffer>(200).fill(frameOf(frameType.continuation, 0, 1, noBytes)),
     ],
   ],
   [
-    'a header block above 1 MiB',
+    'header block fragments beyond 1 MiB',
     [
       frameOf(frameType.headers, 0, 1, noBytes),
       ...Array<Buffer>(70).fill(frameOf(frameType.continuation, 0, 1, Buffer.alloc(16_000))),
     ],
   ],
   [
-    'a header list above 1 MiB from a small block',
+    'table references that expand beyond 1 MiB',
     [
       frameOf(
         frameType.headers,
@@ -54,7 +54,7 @@ it.each([
       ),
     ],
   ],
-])('a flood of %s ends the connection', async (_what, frames) => {
+])('closes the connection after a flood of %s', async (_what, frames) => {
   await using server = await startServer(methods, { clock: new ManualClock() });
   using client = await RawClient.open(server.port);
 
@@ -64,7 +64,7 @@ it.each([
   expect(server.errors).toEqual([]);
 });
 
-describe('a client that pings more often than it may', () => {
+describe('minimum ping interval', () => {
   /**
    * Pings until the connection closes, and returns the number of pings and the GOAWAY reason.
    * Returns 'none' after ten pings.
@@ -94,22 +94,22 @@ describe('a client that pings more often than it may', () => {
   }
   const tooMany = { code: calm, text: 'too_many_pings' };
 
-  it('loses it with the third ping that is too early', async () => {
+  it('closes the connection at the third ping that comes too soon', async () => {
     expect(await endOfPings(4_000)).toEqual([4, tooMany]);
   });
 
-  it('may ping as often as told, and whenever a call has had an answer', async () => {
+  it('allows pings at the minimum interval, and after every response', async () => {
     expect(await endOfPings(5_000)).toBe('none');
     expect(await endOfPings(10, { asks: true })).toBe('none');
   });
 
-  it('may hardly ping without calls', async () => {
+  it('allows only one ping every two hours without active calls', async () => {
     expect(await endOfPings(3_600_000, { watches: false })).toEqual([4, tooMany]);
     expect(await endOfPings(7_200_000, { watches: false })).toBe('none');
   });
 });
 
-it('pings are answered for ever where they come at a walk, or behind data', async () => {
+it('keeps answering pings that arrive at a moderate rate or follow data', async () => {
   const clock = new ManualClock();
   await using server = await startServer(methods, { clock });
   using client = await RawClient.open(server.port);
@@ -127,7 +127,7 @@ it('pings are answered for ever where they come at a walk, or behind data', asyn
   expect(client.seen()).not.toContain('goAway 0');
 });
 
-it('a client that never reads the answers to its pings is cut off', async () => {
+it('disconnects a client that never reads its ping acknowledgments', async () => {
   const clock = new ManualClock();
   await using server = await startServer(methods, { clock });
   using client = await RawClient.open(server.port);
@@ -143,7 +143,7 @@ it('a client that never reads the answers to its pings is cut off', async () => 
   expect(client.socket.destroyed).toBe(true);
 });
 
-it('calls above the limit of streams are refused, and may come again later', async () => {
+it('refuses calls above the stream limit, and accepts new ones once a stream closes', async () => {
   await using server = await startServer(methods, { streamsMax: 2 });
   using client = await RawClient.open(server.port);
 
@@ -157,7 +157,7 @@ it('calls above the limit of streams are refused, and may come again later', asy
 it.each([
   [2, [3, 4, 6]],
   [4_294_967_295, [4, 6]],
-])('with %d streams clients hear of the settings %j', async (streamsMax, expected) => {
+])('with streamsMax %d, announces the settings %j', async (streamsMax, expected) => {
   await using server = await startServer(methods, { streamsMax });
   using client = await RawClient.open(server.port);
 
@@ -167,7 +167,7 @@ it.each([
   expect(ids).toEqual(expected);
 });
 
-it('a client that sends on and on without reading its answers is stopped', async () => {
+it('resets a stream that keeps sending without reading its responses', async () => {
   await using server = await startServer({
     '/s.S/Chat': { stream: (call) => (call.onMessage = () => void call.send(noBytes)) },
   });
@@ -179,7 +179,7 @@ it('a client that sends on and on without reading its answers is stopped', async
   expect(reasonOf(await client.next('reset', 1)).code).toBe(3);
 });
 
-it('a silent client is asked, and is cut off when it does not answer', async () => {
+it('pings a silent client, and disconnects it if it does not respond', async () => {
   const clock = new ManualClock();
   const times = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 1_000 };
   await using server = await startServer(methods, { clock, ...times });
@@ -201,7 +201,7 @@ it('a silent client is asked, and is cut off when it does not answer', async () 
   await client.closed();
 });
 
-it('a drained connection takes no new calls, and closes behind the last one', async () => {
+it('accepts no new calls after a drain, and closes after the last call', async () => {
   let answer: (bytes: Buffer) => void = () => undefined;
   await using server = await startServer({
     ...methods,

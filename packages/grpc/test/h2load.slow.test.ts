@@ -13,7 +13,7 @@ const hasH2load = spawnSync('h2load', ['--version']).status === 0;
 if (!hasH2load) tellNotTested('h2load is not installed: gRPC calls are not tested with it');
 
 it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
-  '4 connections with 16 calls each lose no call of %s',
+  'loses no call to %s with 4 connections and 16 concurrent calls each',
   async (path) => {
     const folder = mkdtempSync(join(tmpdir(), 'corral-h2load-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

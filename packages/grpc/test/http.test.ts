@@ -27,7 +27,7 @@ async function fetchPage(
   return { headers, body: Buffer.concat(parts).toString() };
 }
 
-it.skipIf(!opensslFound)('a TLS port serves both', async () => {
+it.skipIf(!opensslFound)('serves both gRPC and plain HTTP on a TLS port', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-grpc-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const authority = makeAuthority(folder);
@@ -61,7 +61,7 @@ it.skipIf(!opensslFound)('a TLS port serves both', async () => {
   expect([...seen[0]!.headers]).toEqual([['authorization', 'token']]);
 });
 
-it('parts of an answer leave as they come, and end with their client', async () => {
+it('streams response chunks as they are produced, and stops when the client cancels', async () => {
   const steps: string[] = [];
   let wake: () => void = () => undefined;
   const http: HttpHandler = ({ signal }) => ({
@@ -73,8 +73,8 @@ it('parts of an answer leave as they come, and end with their client', async () 
         await new Promise<void>((resolve) => (wake = resolve));
         yield Buffer.from('second');
         await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
-        yield Buffer.from('nobody reads this');
-        steps.push('went on');
+        yield Buffer.from('never read');
+        steps.push('continued');
       } finally {
         steps.push('ended');
       }
@@ -93,7 +93,7 @@ it('parts of an answer leave as they come, and end with their client', async () 
   expect([first.toString(), second.toString(), ...steps]).toEqual(['first', 'second', 'ended']);
 });
 
-it('a large answer waits for its reader, and comes whole', async () => {
+it('delivers a large streamed response with long headers completely', async () => {
   const part = Buffer.alloc(100_000, 'p');
   async function* parts(): AsyncGenerator<Buffer> {
     for (let count = 0; count < 30; count++) yield await Promise.resolve(part);
@@ -111,7 +111,7 @@ it('a large answer waits for its reader, and comes whole', async () => {
   expect(page.headers['x-long']).toBe(headers['x-long']);
 });
 
-it('a handler that fails answers 500, a body too large gets 413, HEAD no body', async () => {
+it('returns 500 if the handler throws, 413 for an oversized body, and no body for HEAD', async () => {
   await using server = await startServer(
     {},
     {

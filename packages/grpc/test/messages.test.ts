@@ -11,13 +11,16 @@ unreadable[0] = 1;
 const unpack = (message: Buffer): Buffer | undefined =>
   message.toString() === 'unreadable' ? undefined : gunzipSync(message);
 
-it.each([1, 7, 1_000])('in pieces of %i bytes, compressed or not', (size) => {
-  const bytes = Buffer.concat([plain, unreadable, compressed, plain]);
-  const messages = new Messages(unpack);
-  const read: string[] = [];
-  for (let from = 0; from < bytes.length; from += size) {
-    read.push(...messages.read(bytes.subarray(from, from + size)).map(String));
-  }
+it.each([1, 7, 1_000])(
+  'splits compressed and uncompressed messages from chunks of %i bytes',
+  (size) => {
+    const bytes = Buffer.concat([plain, unreadable, compressed, plain]);
+    const messages = new Messages(unpack);
+    const read: string[] = [];
+    for (let from = 0; from < bytes.length; from += size) {
+      read.push(...messages.read(bytes.subarray(from, from + size)).map(String));
+    }
 
-  expect(read).toEqual(['plain', 'compressed', 'plain']);
-});
+    expect(read).toEqual(['plain', 'compressed', 'plain']);
+  },
+);

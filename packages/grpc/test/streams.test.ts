@@ -20,7 +20,7 @@ function takenCalls(): { calls: StreamCall[]; method: { stream: (call: StreamCal
   return { calls, method: { stream: (call) => void calls.push(call) } };
 }
 
-it('a client may end its side and still gets messages', async () => {
+it('keeps sending messages after the client half-closes', async () => {
   const { calls, method } = takenCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port);
@@ -35,7 +35,7 @@ it('a client may end its side and still gets messages', async () => {
   expect(end).toEqual({ 'grpc-status': '14', 'grpc-message': 'etcdserver: server stopped' });
 });
 
-it('a stream whose window is full waits, and says when it takes more', async () => {
+it('applies backpressure when the stream window is exhausted, then calls onDrain', async () => {
   const { calls, method } = takenCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port, windowOf(20));
@@ -59,7 +59,7 @@ it('a stream whose window is full waits, and says when it takes more', async () 
   expect(call.send(Buffer.alloc(5))).toBe(true);
 });
 
-it('a larger window in SETTINGS opens streams under way', async () => {
+it('resumes open streams when SETTINGS enlarges the window', async () => {
   const { calls, method } = takenCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port, windowOf(0));
@@ -76,7 +76,7 @@ it('a larger window in SETTINGS opens streams under way', async () => {
   expect(client.fieldsOf(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
 });
 
-it('an event does not wait behind large answers', async () => {
+it('sends a short event ahead of large queued responses', async () => {
   const { calls, method } = takenCalls();
   await using server = await startServer({
     '/s.S/Watch': method,
@@ -99,7 +99,7 @@ it('an event does not wait behind large answers', async () => {
   for (const id of [3, 5, 7]) expect((await client.next('headers', id)).flags).toBe(5);
 });
 
-it('large answers take turns', async () => {
+it('interleaves the frames of large responses', async () => {
   await using server = await startServer({
     '/s.S/Range': { unary: () => Buffer.alloc(100_000) },
   });
@@ -112,7 +112,7 @@ it('large answers take turns', async () => {
   expect(order).toEqual([1, 3, 1, 3]);
 });
 
-it('a client that reads nothing is not sent more, and no bytes pile up', async () => {
+it('stops sending to a client that does not read, and buffers little', async () => {
   let sent = 0;
   let call: StreamCall | undefined;
   await using server = await startServer({
@@ -144,7 +144,7 @@ it('a client that reads nothing is not sent more, and no bytes pile up', async (
   while (sent < before + 1_000_000) await client.next('data', 1);
 });
 
-it('messages above the size of a frame go on by themselves when the stream drains', async () => {
+it('keeps calling onDrain for messages larger than a frame, without input from the client', async () => {
   let left = 20;
   await using server = await startServer({
     '/s.S/Snapshot': {
@@ -165,7 +165,7 @@ it('messages above the size of a frame go on by themselves when the stream drain
   expect(client.fieldsOf(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
 });
 
-it('a call that nobody waits for is cancelled once', async () => {
+it('calls onCancel once when the client resets a call or disconnects', async () => {
   const { calls, method } = takenCalls();
   let late: (() => void) | undefined;
   await using server = await startServer({
@@ -202,7 +202,7 @@ it('a call that nobody waits for is cancelled once', async () => {
   expect(cancelled).toEqual(['0', 'unary', '1']);
 });
 
-it('a call whose deadline passes ends with status 4, and the method hears of it', async () => {
+it('ends a call with DEADLINE_EXCEEDED when its deadline passes, and calls onCancel', async () => {
   const clock = new ManualClock();
   const { calls, method } = takenCalls();
   await using server = await startServer(
@@ -236,12 +236,12 @@ it('a call whose deadline passes ends with status 4, and the method hears of it'
   expect(cancelled).toBe(1);
 });
 
-it('what a callback throws ends its stream, and no other', async () => {
+it('ends only the stream whose callback throws', async () => {
   const ended: string[] = [];
   await using server = await startServer({
     '/s.S/Watch': {
       stream(call) {
-        call.onCancel = () => ended.push('told');
+        call.onCancel = () => ended.push('canceled');
         call.onMessage = (message) => {
           if (message.length === 0) throw new TypeError('a bug');
           throw new GrpcError(grpcStatus.outOfRange, 'too far');
@@ -260,10 +260,10 @@ it('what a callback throws ends its stream, and no other', async () => {
   expect(reasonOf(await client.next('reset', 1)).code).toBe(0);
   expect(client.fieldsOf(await client.next('headers', 3))).toMatchObject({ 'grpc-status': '13' });
   expect(server.errors).toEqual([new TypeError('a bug')]);
-  expect(ended).toEqual(['told', 'told']);
+  expect(ended).toEqual(['canceled', 'told']);
 });
 
-it('requests get room while their answers are read, and none while they are not', async () => {
+it('withholds window updates for requests until the client reads its responses', async () => {
   const big = framed(Buffer.alloc(16_000));
   await using server = await startServer({
     '/s.S/Chat': { stream: (call) => (call.onMessage = () => void call.send(Buffer.alloc(10))) },

@@ -16,7 +16,7 @@ function framedGzip(message: Buffer, claimed = message.length): Buffer {
 
 const echo = { unary: (request: Buffer) => request };
 
-it('an answer comes with head, message and status 0', async () => {
+it('responds with headers, a message and status OK', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
   using client = nodeClient(server.port);
 
@@ -30,7 +30,7 @@ it('an answer comes with head, message and status 0', async () => {
   });
 });
 
-it('a promise is awaited, and many calls share a connection', async () => {
+it('awaits asynchronous methods, and multiplexes many calls on one connection', async () => {
   const late = {
     unary: (request: Buffer) => Promise.resolve(Buffer.from(`late ${request.toString()}`)),
   };
@@ -48,7 +48,7 @@ it('a promise is awaited, and many calls share a connection', async () => {
   );
 });
 
-it('errors reach the client with code and text, in every form', async () => {
+it('passes thrown and rejected GrpcErrors to the client, and hides other errors', async () => {
   const text = 'löst 100 %\n';
   await using server = await startServer({
     '/s.S/Throws': {
@@ -81,7 +81,7 @@ it('errors reach the client with code and text, in every form', async () => {
   expect(server.errors).toEqual([new TypeError('a secret')]);
 });
 
-it('metadata, content type and deadline reach the method', async () => {
+it('passes the metadata and deadline to the method, and echoes the content type', async () => {
   let seen: unknown[] = [];
   await using server = await startServer({
     '/s.S/Look': {
@@ -103,7 +103,7 @@ it('metadata, content type and deadline reach the method', async () => {
   expect(reply.headers['content-type']).toBe('application/grpc+proto');
 });
 
-it('a request of 2 MiB in many frames comes whole, and an answer of 20 MB too', async () => {
+it('handles a 2 MiB request in many frames, and a 20 MiB response', async () => {
   const large = Buffer.alloc(2 * 1024 * 1024, 'x');
   await using server = await startServer({
     '/s.S/Grow': { unary: (request) => Buffer.concat(Array<Buffer>(10).fill(request)) },
@@ -116,7 +116,7 @@ it('a request of 2 MiB in many frames comes whole, and an answer of 20 MB too', 
   expect(reply.messages.map((message) => message.length)).toEqual([large.length * 10]);
 });
 
-it('takes messages that are compressed with gzip, whole and in pieces', async () => {
+it('accepts gzip messages in one frame or many', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
   using client = nodeClient(server.port);
   const texts = ['', 'short', randomBytes(100_000).toString('hex')];
@@ -132,7 +132,7 @@ it('takes messages that are compressed with gzip, whole and in pieces', async ()
   );
 });
 
-it('a message that is no gzip is refused with the reason', async () => {
+it('rejects an invalid gzip message with the reason', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
   using client = nodeClient(server.port);
 
@@ -146,9 +146,9 @@ it('a message that is no gzip is refused with the reason', async () => {
 it.each([
   ['an unknown method', '/s.S/Foo', framed(''), {}, '12', 'unknown method Foo for service s.S'],
   ['an unknown service', '/s.T/Foo', framed(''), {}, '12', 'unknown service s.T'],
-  ['a path that names none', '/foo', framed(''), {}, '12', 'malformed method name: "/foo"'],
-  ['no message', '/s.S/Echo', '', {}, '2', 'EOF'],
-  ['half a message', '/s.S/Echo', framed('abc').subarray(0, 6), {}, '2', 'unexpected EOF'],
+  ['a malformed path', '/foo', framed(''), {}, '12', 'malformed method name: "/foo"'],
+  ['a call without a message', '/s.S/Echo', '', {}, '2', 'EOF'],
+  ['a truncated message', '/s.S/Echo', framed('abc').subarray(0, 6), {}, '2', 'unexpected EOF'],
   [
     'a message above the limit',
     '/s.S/Echo',
@@ -158,7 +158,7 @@ it.each([
     'grpc: received message larger than max (101 vs. 100)',
   ],
   [
-    'a compressed message without a word about it',
+    'a compressed message without grpc-encoding',
     '/s.S/Echo',
     Buffer.from([1, 0, 0, 0, 0]),
     {},
@@ -166,7 +166,7 @@ it.each([
     'grpc: compressed flag set with identity or empty encoding',
   ],
   [
-    'a compression that is not there',
+    'an unsupported compression',
     '/s.S/Echo',
     Buffer.from([1, 0, 0, 0, 0]),
     { 'grpc-encoding': 'snappy' },
@@ -174,7 +174,7 @@ it.each([
     'grpc: Decompressor is not installed for grpc-encoding "snappy"',
   ],
   [
-    'a small message that grows above the limit',
+    'a message that decompresses beyond the limit',
     '/s.S/Echo',
     framedGzip(Buffer.alloc(101)),
     { 'grpc-encoding': 'gzip' },
@@ -182,7 +182,7 @@ it.each([
     'grpc: received message after decompression larger than max (101 vs. 100)',
   ],
   [
-    'a message that hides how far it grows',
+    'a message that understates its decompressed size',
     '/s.S/Echo',
     framedGzip(Buffer.alloc(20_000), 7),
     { 'grpc-encoding': 'gzip' },
@@ -190,7 +190,7 @@ it.each([
     'grpc: received message after decompression larger than max (101 vs. 100)',
   ],
   [
-    'another method than POST',
+    'an HTTP method other than POST',
     '/s.S/Echo',
     framed(''),
     { ':method': 'PUT' },
@@ -198,14 +198,14 @@ it.each([
     'Received a HEADERS frame with :method "PUT" which should be POST',
   ],
   [
-    'a deadline that is none',
+    'a malformed grpc-timeout',
     '/s.S/Echo',
     framed(''),
     { 'grpc-timeout': 'abc' },
     '13',
     'malformed grpc-timeout: "abc"',
   ],
-])('%s is refused in the words of etcd', async (_what, path, body, headers, status, message) => {
+])("rejects %s with etcd's error message", async (_what, path, body, headers, status, message) => {
   await using server = await startServer({ '/s.S/Echo': echo }, { messageBytesMax: 100 });
   using client = nodeClient(server.port);
 

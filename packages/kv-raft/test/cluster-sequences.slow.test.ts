@@ -62,7 +62,7 @@ async function clusterOf(start: Start, strict: boolean): Promise<Cluster> {
   });
   stops.push(await start(members.slice(-1), strict));
   await poll(() => isReady(urls), {
-    what: 'three members that take changes',
+    what: 'three members that accept changes',
     timeoutMs: 40_000,
     clock: systemClock,
   });
@@ -115,7 +115,7 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
   const { id } = JSON.parse(added.body) as { readonly id: string };
   if (!(await remove(id))) return undefined;
   await poll(() => listThree(urls), {
-    what: 'members that all know of the removal',
+    what: 'all members to see the removal',
     timeoutMs: 10_000,
     clock: systemClock,
   });
@@ -132,7 +132,7 @@ function statusesOfMarked(sequence: Sequence): Sequence {
 
 const servers: readonly (readonly [string, Start, boolean, boolean])[] = [
   ['etcd 3.4', startTheirs, etcdFound, false],
-  ['our etcd2', startOurs, true, true],
+  ['Corral etcd2', startOurs, true, true],
 ];
 
 describe.each(['lax', 'strict'])('cluster/%s.txt', (name) => {

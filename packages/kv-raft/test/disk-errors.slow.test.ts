@@ -44,7 +44,7 @@ function segmentOf(machines: Machines, name: string): string {
   return join(wal, first);
 }
 
-describe.runIf(canInject)('a member of three whose disk fails', () => {
+describe.runIf(canInject)('one of three members with a failing disk', () => {
   const shared = Machines.forAll(['one', 'two', 'three']);
 
   /** Restarts the first member of the shared cluster with an injected disk fault. */
@@ -61,7 +61,7 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
   }
 
   it(
-    'as writing fails ends with code 1 and a clear message; the others lose nothing and go on',
+    'exits with code 1 and a clear message on a write error, while the others lose nothing',
     async () => {
       const { machines, broken } = await withFault('pwrite64:error=EIO:when=40+');
 
@@ -86,7 +86,7 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
   );
 
   it(
-    'as it has no space for its log waits, and goes on when there is some',
+    'waits while the disk is full, and resumes when there is space',
     async () => {
       const { machines, broken: full } = await withFault('pwrite64:error=ENOSPC:when=40..50');
       const acknowledged: string[] = [];
@@ -116,9 +116,9 @@ describe.runIf(canInject)('a member of three whose disk fails', () => {
 });
 
 // Must run after the tests above, whose members use the same addresses.
-describe.runIf(canInject)('a member of three whose disk is full from the beginning', () => {
+describe.runIf(canInject)('one of three members whose disk is full at startup', () => {
   it(
-    'refuses new writes with an error of its own, and still reads',
+    'rejects writes with a disk-full error, and still serves reads',
     async () => {
       const machines = Machines.forTest(['one', 'two', 'three']);
       const next = join(machines.dataDir('one'), 'member', 'wal', 'next.tmp');
@@ -146,7 +146,7 @@ describe.runIf(canInject)('a member of three whose disk is full from the beginni
   );
 });
 
-describe.runIf(canRun)('a member whose files were damaged', () => {
+describe.runIf(canRun)('starting on an existing data directory', () => {
   async function stopped(): Promise<Machines> {
     const machines = Machines.forTest(['one']);
     const first = machines.start('one');
@@ -157,7 +157,7 @@ describe.runIf(canRun)('a member whose files were damaged', () => {
   }
 
   it(
-    'in the middle of the log does not start: code 1, file, offset and the way out',
+    'exits with code 1 on mid-log corruption, and names the file, the offset and the remedy',
     async () => {
       const machines = await stopped();
       const path = segmentOf(machines, 'one');
@@ -171,13 +171,13 @@ describe.runIf(canRun)('a member whose files were damaged', () => {
       expect(await again.exit).toBe(1);
       expect(again.stderr).toContain(`${path} is damaged at offset `);
       expect(again.stderr).toContain('delete its data directory, and add it again');
-      expect(readFileSync(path).equals(bytes), 'nothing is cut').toBe(true);
+      expect(readFileSync(path).equals(bytes), 'the file is not truncated').toBe(true);
     },
     patienceMs,
   );
 
   it(
-    'in a torn tail starts, says so, and has everything that was acknowledged',
+    'removes a torn tail, logs that, and keeps every acknowledged write',
     async () => {
       const machines = await stopped();
       const path = segmentOf(machines, 'one');
@@ -201,7 +201,7 @@ describe.runIf(canRun)('a member whose files were damaged', () => {
   );
 
   it(
-    'is in use: a second process ends with code 1 and names the first',
+    'exits with code 1 if another process uses the directory, and names that process',
     async () => {
       const machines = Machines.forTest(['one']);
       const first = machines.start('one');

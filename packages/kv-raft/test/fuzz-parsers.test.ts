@@ -104,7 +104,7 @@ const commands = [
   encodeRequest(id, { kind: 'barrier' }),
 ];
 
-describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
+describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
   const link = { from: 'a', to: 'b' };
   const frames = [
     encodeMessage({
@@ -131,7 +131,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     encodeHostMessage({ kind: 'changeAnswer', requestId: 1, error: { code: 'x', message: 'y' } }),
   ];
 
-  it('in the frames of a peer', async () => {
+  it('handles mutated peer messages', async () => {
     const samples = frames.map(({ type, parts }) => Buffer.concat([Buffer.from([type]), ...parts]));
     const read = (bytes: Buffer): void => {
       const [type = 0] = bytes;
@@ -145,7 +145,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(await faults(samples, read)).toEqual([]);
   });
 
-  it('in the stream of frames itself', async () => {
+  it('handles a mutated frame stream', async () => {
     const stream = frames.flatMap(({ type, parts }) => [frameHead(type, parts), ...parts]);
 
     expect(
@@ -155,7 +155,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     ).toEqual([]);
   });
 
-  it('in a handshake', async () => {
+  it('handles mutated handshakes', async () => {
     const meta = { index: 1, term: 1, voters: ['a'] };
     const hello = { protocol: 1, clusterId: 'c', ...link, snapshot: { term: 1, meta } };
     const samples = texts(JSON.stringify(hello), '{"ok":false,"reason":"removed","message":"x"}');
@@ -165,7 +165,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(frameType.hello).toBe(1);
   });
 
-  it('in the commands of a member: what a leader takes, every member can apply', async () => {
+  it('can apply every mutated command that a leader would accept', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     const apply = (bytes: Buffer): void => {
       const isGood = isRequest(bytes);
@@ -179,7 +179,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(await faults(commands, (bytes) => decodeRequest(bytes))).toEqual([]);
   });
 
-  it('in a record of the log', async () => {
+  it('handles mutated WAL records', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
     const { storage } = await open(disk);
@@ -206,7 +206,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(await faults(payloads, replay, rounds / 3)).toEqual([]);
   });
 
-  it('in a snapshot and its file', async () => {
+  it('handles mutated snapshots and snapshot files', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     for (const path of ['/1/a/b', '/1/a/c', '/1/_d']) {
       store.apply({
@@ -243,7 +243,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(await faults([disk.bytes(path)], readFile)).toEqual([]);
   });
 
-  it('in queries, forms, types and credentials', async () => {
+  it('handles mutated forms, media types, credentials and JSON bodies', async () => {
     const forms = texts(
       'value=a%20b&ttl=5&prevExist=true&prevIndex=7',
       'wait=true&recursive=true;waitIndex=18446744073709551615',
@@ -268,7 +268,7 @@ describe(`changed bytes (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`, () => {
     expect(await faults(bodies, (bytes) => goJsonError(bytes.toString('utf8')))).toEqual([]);
   });
 
-  it('in entries, whose block is remembered', async () => {
+  it('handles mutated entry blocks in an append', async () => {
     const block = encodeEntries(entries(5, 9, 3));
     const append = frames[0]!.parts[0]!;
     const read = (bytes: Buffer): unknown =>

@@ -24,7 +24,7 @@ const sweepEvery = 2_000;
 
 describe.runIf(etcdFound)('random requests', () => {
   it(
-    `are answered as etcd answers them (FUZZ_REQUESTS=${requests} FUZZ_LANES=${lanes} FUZZ_SEED=${seed})`,
+    `get the same responses as from etcd (FUZZ_REQUESTS=${requests} FUZZ_LANES=${lanes} FUZZ_SEED=${seed})`,
     { timeout: 60_000 + requests * 60 },
     async () => {
       const each = Math.ceil(requests / lanes);
@@ -59,10 +59,9 @@ async function disagreements(own: number, count: number): Promise<readonly strin
     if (i % sweepEvery !== 0) continue;
     for (const asked of sweep(await keysOf(member.url))) await compare(asked);
   }
-  if ((await get(member.url, '/version')).status !== 200)
-    told.push('ours does not answer any more');
+  if ((await get(member.url, '/version')).status !== 200) told.push('Corral no longer responds');
   const errors = member.log.lines.filter(({ level }) => level === 'error');
-  return [...told, ...errors.map(({ message }) => `ours logged the error: ${message}`)];
+  return [...told, ...errors.map(({ message }) => `Corral logged an error: ${message}`)];
 }
 
 async function keysOf(url: string): Promise<readonly string[]> {

@@ -7,6 +7,6 @@ it.each([
   [48, 200],
   [192, 50],
   [2_000, 30],
-])('a heap of %i MiB may grow by %i percent', (mib, percent) => {
+])('lets a heap of %i MiB grow by %i percent', (mib, percent) => {
   expect(growthPercent(mib * 1024 * 1024)).toBe(percent);
 });

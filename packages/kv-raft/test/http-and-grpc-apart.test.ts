@@ -7,7 +7,7 @@ import { get } from './support/exchange.js';
 import { singleMemberWords, start, temporaryDirectory } from './support/member.js';
 import { V3Client } from './support/v3-client.js';
 
-it('a member with addresses for HTTP answers each protocol at its own alone', async () => {
+it('serves HTTP and gRPC only on their respective addresses', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const webUrl = `http://127.0.0.1:${port}`;

@@ -33,8 +33,8 @@ function listedIn(file: string): readonly string[] {
 }
 const lacking = listedIn('metric-names-v3.txt').filter((line) => line.startsWith('- '));
 
-describe('the names of our metrics', () => {
-  it('are those that are listed', async () => {
+describe('metric names', () => {
+  it('match the recorded list', async () => {
     await using member = await startSingleMember();
 
     const told = namesIn((await get(member.url, '/metrics')).body);
@@ -42,7 +42,7 @@ describe('the names of our metrics', () => {
     expect(told).toEqual(listedIn('metric-names.txt'));
   });
 
-  it.runIf(etcdFound)('are all that etcd has, but for those that are listed', async () => {
+  it.runIf(etcdFound)("include all of etcd's, except those listed as missing", async () => {
     await using member = await startSingleMember(['--enable-v3']);
     await using etcd = await startEtcd();
     const [ours, theirs] = await Promise.all(
@@ -56,7 +56,7 @@ describe('the names of our metrics', () => {
   });
 });
 
-it('members are known, and active while they are connected', async () => {
+it('reports all members as known peers, and connected ones as active', async () => {
   const links = { a1: 'silent', b2: 5, c3: 'ended' } as const;
   const backend: Backend = {
     ...idleBackend,
@@ -74,8 +74,8 @@ it('members are known, and active while they are connected', async () => {
   ]);
 });
 
-describe('a message to another member', () => {
-  it('is counted by its kind, and only while that is a member', () => {
+describe('PeerMetrics', () => {
+  it('counts messages by type, and only while the peer is a member', () => {
     const metrics = new MemberMetrics();
     let isMember = true;
     const peer = new PeerMetrics(metrics, 'b', () => isMember);
@@ -101,7 +101,7 @@ describe('a message to another member', () => {
   });
 });
 
-it('a request without an answer is a failed proposal', async () => {
+it('counts a request without a response as a failed proposal', async () => {
   const metrics = new MemberMetrics();
   const limits = { timeoutMs: 1, electionTimeoutMs: 1, resendMs: 1 };
   const proposals = new Proposals({

@@ -25,13 +25,13 @@ function declares(source: string, name: string): boolean {
   return new RegExp(method, 'm').test(body);
 }
 
-it('a call of a function does not count as its declaration', () => {
+it('does not mistake a call for a declaration', () => {
   const source = 'class Host {\n  turn(): void {\n    flush();\n  }\n}\n';
 
   expect([declares(source, 'Host.turn'), declares(source, 'Host.flush')]).toEqual([true, false]);
 });
 
-it('each function on the page is in the file that stands behind it', () => {
+it('finds each function of the README in the file listed next to it', () => {
   const blocks = [...page.matchAll(/^```text\n([^]*?)^```$/gm)];
   const rows = blocks.flatMap(([, block = '']) => block.split('\n').filter((row) => row !== ''));
 
@@ -44,14 +44,14 @@ it('each function on the page is in the file that stands behind it', () => {
   expect(untrue).toEqual([]);
 });
 
-it('a method that the page mentions has a row of its own', () => {
+it('has a row for each method that the README mentions', () => {
   const mentioned = page.match(/(?<!^)\b[A-Z]\w+\.#?[a-z]\w+\b(?<!\.md)/gm) ?? [];
 
   expect(mentioned).toContain('Proposer.flush');
   expect(mentioned.filter((name) => !page.includes(`\n${name} `))).toEqual([]);
 });
 
-it('each file that the page names is there', () => {
+it('finds each file that the README names', () => {
   const files = page.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
 
   expect(files).toContain('member/failover.ts');

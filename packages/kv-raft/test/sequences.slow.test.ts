@@ -32,7 +32,7 @@ function needsServer({ steps }: Sequence): boolean {
   );
 }
 
-describe('the v2 API answers as told in', () => {
+describe('Corral matches the recorded v2 responses', () => {
   const play = playerOn(() => startSingleMember(origins), { skipMarked: false });
 
   describe.each(files)('sequences/%s:', (file) => {
@@ -49,7 +49,7 @@ describe('the v2 API answers as told in', () => {
   });
 });
 
-describe.runIf(etcdFound)('etcd 3.4 answers the same in', () => {
+describe.runIf(etcdFound)('etcd 3.4 matches the recorded v2 responses', () => {
   const play = playerOn(() => startEtcd(origins), { skipMarked: true });
 
   describe.each(files)('sequences/%s:', (file) => {
@@ -66,7 +66,7 @@ describe.runIf(etcdFound)('etcd 3.4 answers the same in', () => {
   });
 });
 
-it('there are enough sequences to mean something, and each has a name of its own', () => {
+it('has at least 400 sequences, with unique names', () => {
   const names = files.flatMap((file) =>
     sequencesOf(file).map((one) => `${basename(file)}: ${one.name}`),
   );

@@ -21,8 +21,8 @@ import {
   temporaryDirectory,
 } from './support/member.js';
 
-describe('a start is refused when', () => {
-  it('the port of clients is taken: E_LISTEN names the address and the way out', async () => {
+describe('a failed start', () => {
+  it('reports E_LISTEN with the address and a remedy if the client port is in use', async () => {
     await using directory = await temporaryDirectory();
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');
@@ -46,7 +46,7 @@ describe('a start is refused when', () => {
     await member.stop({ graceMs: 0 });
   });
 
-  it('an address of peers belongs to another machine: E_LISTEN', async () => {
+  it('reports E_LISTEN if a peer address belongs to another machine', async () => {
     await using directory = await temporaryDirectory();
     const words = [
       ...singleMemberWords(directory.path),
@@ -62,7 +62,7 @@ describe('a start is refused when', () => {
     });
   });
 
-  it('the directory holds a member and a proxy: E_DATA_DIR_BOTH', async () => {
+  it('reports E_DATA_DIR_BOTH if the directory contains both a member and a proxy', async () => {
     await using directory = await temporaryDirectory();
     await mkdir(join(directory.path, 'member'));
     await mkdir(join(directory.path, 'proxy'));
@@ -74,8 +74,8 @@ describe('a start is refused when', () => {
   });
 });
 
-describe('a member that starts again', () => {
-  it('has its data and ids, and warns that discovery is not asked any more', async () => {
+describe('a restarted member', () => {
+  it('keeps its data and IDs, and warns that the discovery URL is ignored', async () => {
     await using directory = await temporaryDirectory();
     const first = await start(singleMemberWords(directory.path));
     await settled(first.clientUrls[0]!);
@@ -112,7 +112,7 @@ describe('a member that starts again', () => {
     });
   });
 
-  it('shows all that was acknowledged to its very first reader', async () => {
+  it('shows every acknowledged write to its very first reader', async () => {
     await using directory = await temporaryDirectory();
     const words = singleMemberWords(directory.path);
     const first = await start(words);
@@ -131,7 +131,7 @@ describe('a member that starts again', () => {
     expect(node?.nodes).toHaveLength(300);
   });
 
-  it('stays a member whatever -proxy says', async () => {
+  it('remains a member even with -proxy on', async () => {
     await using directory = await temporaryDirectory();
     const words = singleMemberWords(directory.path);
     await (await start(words)).stop({ graceMs: 0 });
@@ -143,8 +143,8 @@ describe('a member that starts again', () => {
   });
 });
 
-describe('a member with the quick failover that stops', () => {
-  it('answers what is in flight, and turns newcomers away without having taken anything', async () => {
+describe('stopping a member with quick failover', () => {
+  it('responds to in-flight requests, and rejects new ones with 503', async () => {
     await using directory = await temporaryDirectory();
     const member = await start([...singleMemberWords(directory.path), '--failover=quick']);
     const url = member.clientUrls[0]!;
@@ -175,7 +175,7 @@ describe('a member with the quick failover that stops', () => {
     expect(late.headers['connection']).toBe('close');
   });
 
-  it('ends its watches and lets go of its ports', async () => {
+  it('closes its watches and releases its ports', async () => {
     await using directory = await temporaryDirectory();
     const member = await start([...singleMemberWords(directory.path), '--failover=quick']);
     const watch = await open(member.clientUrls[0]!, {
@@ -191,7 +191,7 @@ describe('a member with the quick failover that stops', () => {
   });
 });
 
-it('a member with etcd’s failover that stops refuses what is in flight, and ends connections', async () => {
+it('stopping a member with etcd failover fails in-flight requests and closes connections', async () => {
   await using directory = await temporaryDirectory();
   const peer = 'http://127.0.0.1:2380';
   // The other member never starts, so no write can commit.
@@ -215,7 +215,7 @@ it('a member with etcd’s failover that stops refuses what is in flight, and en
 });
 
 describe('discovery', () => {
-  it('makes a cluster of one at once, under ids that hash the discovery URL', async () => {
+  it('bootstraps a cluster of size 1, and makes later members proxies or fails them', async () => {
     await using directory = await temporaryDirectory();
     const backing = await start(singleMemberWords(join(directory.path, 'backing')));
     const url = `${backing.clientUrls[0]!}/v2/keys/T`;
@@ -276,8 +276,8 @@ describe('discovery', () => {
   });
 });
 
-describe('a directory that was a proxy’s', () => {
-  it('stays one, and asks again for its peers when it has lost their list', async () => {
+describe('a proxy’s data directory', () => {
+  it('starts as a proxy again, and looks up its peers if its cluster file is missing', async () => {
     await using directory = await temporaryDirectory();
     await mkdir(join(directory.path, 'proxy'));
     await writeFile(join(directory.path, 'proxy', 'cluster'), '{"PeerURLs":["http://x:1"]}');
@@ -293,7 +293,7 @@ describe('a directory that was a proxy’s', () => {
 });
 
 describe('an embedded store', () => {
-  it('serves, keeps its data, and refuses a directory that is a proxy’s', async () => {
+  it('serves requests, keeps its data, and rejects a proxy’s directory', async () => {
     await using directory = await temporaryDirectory();
     const options = {
       dataDir: join(directory.path, 'store'),
@@ -322,7 +322,7 @@ describe('an embedded store', () => {
 });
 
 describe('two members that advertise the same client URL', () => {
-  it('are warned of it when they start', async () => {
+  it('log a warning at startup', async () => {
     await using directory = await temporaryDirectory();
     const plans = await planCluster(directory.path, ['a', 'b']);
     const log = new RecordingLog();

@@ -13,7 +13,7 @@ import { V3Client } from './support/v3-client.js';
 /** Longer than the test timeout. */
 const longMs = 600_000;
 
-it('a member that stops serves an open watch, and sends all others elsewhere', async () => {
+it('a stopping member keeps serving open requests, closes idle connections and refuses new ones', async () => {
   await using directory = await temporaryDirectory();
   const member = await start(singleMemberWords(directory.path), undefined, {}, etcd);
   const [url = ''] = member.clientUrls;

@@ -24,7 +24,7 @@ function later(minutes: number): Partial<Io> {
   return { clock: { ...systemClock, wallTime } };
 }
 
-describe('a line is answered', () => {
+describe('locksmithctl command line', () => {
   it.each([
     ['status', 0, 'Available: 1\nMax: 1\n', ''],
     ['set-max 2', 0, 'Old-Max: 1\nMax: 2\n', ''],
@@ -41,7 +41,7 @@ describe('a line is answered', () => {
     ['--version status', 0, 'locksmithctl version 0.6.2\n', ''],
     ['x', 2, 'locksmithctl: unknown subcommand: "x"\nRun \'locksmithctl help\' for usage.\n', ''],
     ['help x', 1, 'Unrecognized command: x\n', ''],
-  ])('%s', async (line, code, stdout, stderr) => {
+  ])('prints the expected output for "%s"', async (line, code, stdout, stderr) => {
     expect(await run(line)).toEqual({ code, stdout, stderr, programs: [] });
   });
 
@@ -53,7 +53,7 @@ describe('a line is answered', () => {
     ['-debug=maybe status', 'invalid boolean value "maybe" for -debug\n'],
     ['lock m1 m2', 'lock got unexpected arguments: m2\nNAME:\n\tlock'],
     ['reboot m1', 'reboot got unexpected arguments: m1\nNAME:\n\treboot'],
-  ])('%s with usage, and nothing happens', async (line, beginning) => {
+  ])('rejects "%s" with the usage text, and changes nothing', async (line, beginning) => {
     const ran = await run(line);
 
     expect(ran).toMatchObject({ code: 2, stdout: '', programs: [] });
@@ -61,7 +61,7 @@ describe('a line is answered', () => {
     await expect(store().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
   });
 
-  it.each(['', 'help', '-h', '--help'])('"%s" with all commands and options', async (line) => {
+  it.each(['', 'help', '-h', '--help'])('lists all commands and options for "%s"', async (line) => {
     const { code, stdout } = await run(line);
 
     expect(code).toBe(0);
@@ -71,7 +71,7 @@ describe('a line is answered', () => {
     expect(stdout).toMatch(/^\t-etcd-cafile TEXT +.* \[LOCKSMITHCTL_ETCD_CAFILE\]$/m);
   });
 
-  it.each(['help lock', 'lock --help'])('%s with the help of the command', async (line) => {
+  it.each(['help lock', 'lock --help'])('prints the command’s help for "%s"', async (line) => {
     const { code, stdout } = await run(line);
 
     expect(code).toBe(0);
@@ -79,8 +79,8 @@ describe('a line is answered', () => {
   });
 });
 
-describe('the lock', () => {
-  it('is taken and released for this machine, or for one that is named', async () => {
+describe('lock, unlock and status', () => {
+  it('acquires and releases the lock for this machine or a named one', async () => {
     await run('set-max 2');
     await run('lock');
     await run('lock m1');
@@ -103,7 +103,7 @@ describe('the lock', () => {
     expect(await store().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
   });
 
-  it('that is held for long is shown with the way out', async () => {
+  it('suggests the unlock command for a lock that has been held for a long time', async () => {
     await run('-group web lock m1');
 
     expect((await run('-group web status', later(29))).stderr).toBe(
@@ -115,7 +115,7 @@ describe('the lock', () => {
     );
   });
 
-  it('needs an id', async () => {
+  it('requires a machine ID', async () => {
     const machineId = (): undefined => undefined;
 
     for (const line of ['lock', 'unlock', 'reboot']) {
@@ -132,7 +132,7 @@ describe('the lock', () => {
   });
 
   it.each(['status', 'lock', 'unlock', 'set-max 2', 'reboot'])(
-    'that is no lock ends %s with the reason',
+    'fails "%s" with an explanation if the lock’s value is not a semaphore',
     async (line) => {
       await store().client.keys.set(key, 'hello');
 
@@ -147,7 +147,7 @@ describe('the lock', () => {
     },
   );
 
-  it('that does not add up is shown, with exit code 1', async () => {
+  it('prints an inconsistent lock and exits with 1', async () => {
     await store().client.keys.set(key, '{"semaphore":1,"max":1,"holders":["m1"]}');
 
     const ran = await run('status');
@@ -158,7 +158,7 @@ describe('the lock', () => {
 });
 
 describe('reboot', () => {
-  it('takes the lock, and reboots', async () => {
+  it('acquires the lock and reboots', async () => {
     const ran = await run('reboot');
 
     expect(ran).toEqual({ code: 0, stdout: '', stderr: '', programs: ['systemctl reboot'] });
@@ -167,7 +167,7 @@ describe('reboot', () => {
     );
   });
 
-  it('is for root', async () => {
+  it('requires root', async () => {
     expect(await run('reboot', { isRoot: false })).toMatchObject({
       code: 1,
       stderr: 'Must be root to initiate reboot.\n',
@@ -175,7 +175,7 @@ describe('reboot', () => {
     });
   });
 
-  it('does not happen without the lock', async () => {
+  it('does not reboot if the lock is unavailable', async () => {
     await run('lock m1');
 
     expect(await run('reboot')).toMatchObject({
@@ -192,7 +192,7 @@ describe('reboot', () => {
       () => Promise.reject(new Error('cannot run systemctl')),
       'cannot run systemctl',
     ],
-  ])('gives the lock back when it %s', async (_how, runProgram, why) => {
+  ])('releases the lock if systemctl %s', async (_how, runProgram, why) => {
     expect(await run('reboot', { runProgram })).toMatchObject({
       code: 1,
       stderr: `Error rebooting: ${why}\nThe lock was released.\n`,
@@ -200,7 +200,7 @@ describe('reboot', () => {
     expect(await store().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
-  it('that fails leaves a lock that was held before', async () => {
+  it('keeps a previously held lock if the reboot fails', async () => {
     await run('lock');
 
     const ran = await run('reboot', { runProgram: () => Promise.resolve(1) });
@@ -213,7 +213,7 @@ describe('reboot', () => {
 });
 
 describe('send-need-reboot', () => {
-  it('marks the update of this machine, without a store', async () => {
+  it('writes the update status file without contacting etcd', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const statusFile = join(folder, 'update-engine/status');
@@ -226,7 +226,7 @@ describe('send-need-reboot', () => {
     );
   });
 
-  it('says why it cannot', async () => {
+  it('reports a failure to write the status file', async () => {
     const { code, stderr } = await run('send-need-reboot', { statusFile: '/dev/null/status' });
 
     expect([code, stderr]).toEqual([1, expect.stringMatching(/^Error announcing the reboot: E/)]);
@@ -234,7 +234,7 @@ describe('send-need-reboot', () => {
 });
 
 describe('options', () => {
-  it('win over their variables, and endpoints may be several', async () => {
+  it('prefers flags over environment variables, and accepts several endpoints', async () => {
     const [url = ''] = store().urls;
     const environment = { LOCKSMITHCTL_ENDPOINT: 'http://[bad', LOCKSMITHCTL_GROUP: 'a' };
     const down = await refusingUrl();
@@ -247,13 +247,13 @@ describe('options', () => {
     expect(await store().value(`${home}/groups/b/semaphore`)).toContain('["m2"]');
   });
 
-  it('-debug shows the requests', async () => {
+  it('prints each request with -debug', async () => {
     const { stderr } = await run('-debug status');
 
     expect(stderr).toBe(`GET ${store().urls[0]}/v2/keys${key}?quorum=true\n`);
   });
 
-  it('-etcd-username and -etcd-password go to etcd', async () => {
+  it('authenticates with -etcd-username and -etcd-password', async () => {
     await store().client.auth.setPassword('root', 'secret');
     await store().client.auth.enable();
     const credentials = { username: 'root', password: 'secret' };
@@ -271,8 +271,8 @@ describe('options', () => {
   });
 });
 
-describe('without a connection', () => {
-  it('it says which endpoints failed, and why', async () => {
+describe('connection errors', () => {
+  it('lists the endpoints that failed, with the reasons', async () => {
     const url = await refusingUrl();
     // Speed up the clock, so that the request times out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
@@ -286,7 +286,7 @@ describe('without a connection', () => {
     );
   });
 
-  it('a file that cannot be used is named', async () => {
+  it('names an unusable CA file', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const file = join(folder, 'ca.pem');
@@ -298,7 +298,7 @@ describe('without a connection', () => {
     });
   });
 
-  it('Ctrl-C ends it', async () => {
+  it('exits with 130 on Ctrl-C', async () => {
     const interrupted = new AbortController();
     const clock = new ManualClock();
     const url = await refusingUrl();

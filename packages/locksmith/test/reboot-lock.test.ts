@@ -15,8 +15,8 @@ function lockOf(more: Partial<RebootLockOptions> = {}): RebootLock {
   return new RebootLock({ etcd, clock: systemClock, prng: seededPrng(1), ...more });
 }
 
-describe('the value', () => {
-  it('is what locksmith writes after each change', async () => {
+describe('the lock’s value', () => {
+  it('matches what locksmith writes after each change', async () => {
     const lock = lockOf();
     const values: (string | undefined)[] = [];
     const after = async (change: Promise<unknown>): Promise<void> => {
@@ -41,7 +41,7 @@ describe('the value', () => {
     ]);
   });
 
-  it('has holders in the order of their bytes, and text as Go writes it', async () => {
+  it('sorts holders bytewise and escapes strings like Go', async () => {
     const lock = lockOf();
     await lock.setMax(4);
 
@@ -58,7 +58,7 @@ describe('the value', () => {
     ['{"semaphore":1,"max":1,"holders":[]}', 1, []],
     ['{"semaphore":1,"max":1}', 1, []],
     ['{"max":1,"holders":["m1"]}', 0, ['m1']],
-  ])('%s of another client is read', async (text, available, ids) => {
+  ])('is read correctly when another client wrote %s', async (text, available, ids) => {
     await store().client.keys.set(key, text);
 
     const status = await lockOf().status();
@@ -69,7 +69,7 @@ describe('the value', () => {
   });
 
   it.each(['no JSON', '', '[]', 'null', '{"semaphore":"1"}', '{"holders":[1]}', '{"max":1.5}'])(
-    '%j is no lock: E_LOCK_VALUE, and it stays',
+    'is rejected with E_LOCK_VALUE and left unchanged if it is %j',
     async (text) => {
       await store().client.keys.set(key, text);
       const lock = lockOf();
@@ -83,7 +83,7 @@ describe('the value', () => {
     },
   );
 
-  it('that does not add up is shown, and stays', async () => {
+  it('is reported and left unchanged if it is inconsistent', async () => {
     const text = '{"max":2,"semaphore":2,"holders":["a"]}';
     await store().client.keys.set(key, text);
     const lock = lockOf();
@@ -101,8 +101,8 @@ describe('the value', () => {
   });
 });
 
-describe('a holder', () => {
-  it('may ask twice, also when no place is free', async () => {
+describe('lock holders', () => {
+  it('lets a holder lock again, even when no slot is free', async () => {
     const lock = lockOf();
 
     expect(await lock.lock('a', 'test')).toEqual({ kind: 'taken' });
@@ -113,7 +113,7 @@ describe('a holder', () => {
   });
 
   it.each(['a', '', '..', '_a', 'a/b c'])(
-    '%j has a note since when and why it holds the lock, beside it',
+    'stores the time and reason for holder %j next to the lock',
     async (id) => {
       const clock = new ManualClock({ wallTime: Date.UTC(2026, 0, 2) });
       const lock = lockOf({ clock });
@@ -128,7 +128,7 @@ describe('a holder', () => {
     },
   );
 
-  it('of another client has no note, and one that means nothing is left out', async () => {
+  it('reports no note for another client’s holder or an unparsable note', async () => {
     await store().client.keys.set(key, '{"semaphore":0,"max":2,"holders":["a","b"]}');
     await store().client.keys.set(`${home}/holders/a`, 'since yesterday');
 
@@ -139,8 +139,8 @@ describe('a holder', () => {
   });
 });
 
-describe('a group', () => {
-  it('has a lock of its own, where locksmith looks for it', async () => {
+describe('lock groups', () => {
+  it('gives each group its own lock, at the key that locksmith uses', async () => {
     await lockOf({ group: "a/b c*'" }).lock('m1', 'test');
 
     const { node } = await store().client.keys.get(`${home}/groups`);
@@ -149,12 +149,12 @@ describe('a group', () => {
     expect((await lockOf().status()).holders).toEqual([]);
   });
 
-  it.each(['.', '..'])('%s would have the lock of another one: E_LOCK_GROUP', (group) => {
+  it.each(['.', '..'])('rejects the group name "%s" with E_LOCK_GROUP', (group) => {
     expect(() => lockOf({ group })).toThrow(expect.objectContaining({ code: 'E_LOCK_GROUP' }));
   });
 });
 
-it('status writes nothing', async () => {
+it('reports the status of an unused lock without creating it', async () => {
   expect(await lockOf().status()).toEqual({
     available: 1,
     max: 1,
@@ -165,7 +165,7 @@ it('status writes nothing', async () => {
   await expect(store().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
 });
 
-describe('a change', () => {
+describe('concurrent updates', () => {
   /** Returns a client that passes each write of the lock key through `intercept`. */
   function withWrites(
     write: (pass: () => Promise<unknown>) => Promise<unknown>,
@@ -182,7 +182,7 @@ describe('a change', () => {
     };
   }
 
-  it('that loses a race is tried again', async () => {
+  it('retries an update that loses a race', async () => {
     let races = 3;
     const etcd = withWrites(async (pass) => {
       if (races > 0) await lockOf().setMax((races -= 1) + 5);
@@ -193,7 +193,7 @@ describe('a change', () => {
     expect(await store().value(key)).toBe('{"semaphore":4,"max":5,"holders":["a"]}');
   });
 
-  it('that always loses ends: E_LOCK_RACES', async () => {
+  it('fails with E_LOCK_RACES if every attempt loses a race', async () => {
     let max = 1;
     const etcd = withWrites(async (pass) => {
       await lockOf().setMax((max += 1));
@@ -206,25 +206,28 @@ describe('a change', () => {
     });
   });
 
-  it.each(['written', 'lost'])('whose answer is lost is looked up: it was %s', async (fate) => {
-    let answers = 0;
-    const etcd = withWrites(async (pass) => {
-      answers += 1;
-      if (answers % 2 === 0) return pass();
-      if (fate === 'written') await pass();
-      if (fate === 'written') answers += 1;
-      throw new ClientError('E_UNKNOWN_OUTCOME', 'no answer came');
-    });
-    const lock = lockOf({ etcd });
+  it.each(['written', 'lost'])(
+    'rereads the lock after an unknown outcome, when the update was %s',
+    async (fate) => {
+      let answers = 0;
+      const etcd = withWrites(async (pass) => {
+        answers += 1;
+        if (answers % 2 === 0) return pass();
+        if (fate === 'written') await pass();
+        if (fate === 'written') answers += 1;
+        throw new ClientError('E_UNKNOWN_OUTCOME', 'no response');
+      });
+      const lock = lockOf({ etcd });
 
-    expect(await lock.setMax(2)).toBe(1);
-    expect(await lock.lock('a', 'test')).toEqual({ kind: 'taken' });
-    expect(await lock.unlock('a')).toBe(true);
-    expect(await store().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
-  });
+      expect(await lock.setMax(2)).toBe(1);
+      expect(await lock.lock('a', 'test')).toEqual({ kind: 'taken' });
+      expect(await lock.unlock('a')).toBe(true);
+      expect(await store().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+    },
+  );
 });
 
-it('50 machines at all members never hold more than 3 places', async () => {
+it('never grants more than 3 slots to 50 machines spread across all members', async () => {
   await lockOf().setMax(3);
   const { etcdIndex } = await store().client.keys.get(key, { quorum: true });
   const machines = Array.from({ length: 50 }, (_, i) => {

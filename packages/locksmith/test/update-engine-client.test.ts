@@ -27,7 +27,7 @@ function run(...words: readonly string[]): readonly [code: number, stdout: strin
   return [code, stdout, stderr];
 }
 
-it('prints the status, and forgets it', () => {
+it('prints and resets the status', () => {
   const downloading = {
     ...idleUpdate,
     operation: 'UPDATE_STATUS_DOWNLOADING',
@@ -49,11 +49,11 @@ it.each([
   [['-bogus'], 2, /^flag provided but not defined: -bogus\nUsage/],
   [['-status', 'now'], 2, /^update_engine_client got unexpected arguments: now\nUsage/],
   [[], 0, /^No flags specified\. Exiting\.\n/],
-])('answers %j with exit code %d', (words, code, stderr) => {
+])('handles %j with exit code %d', (words, code, stderr) => {
   expect(run(...words)).toEqual([code, '', expect.stringMatching(stderr)]);
 });
 
-it('refuses a status file above 64 KiB', () => {
+it('rejects a status file larger than 64 KiB', () => {
   writeFileSync(statusFile, '\n'.repeat(64 * 1024 + 1));
   onTestFinished(() => rmSync(statusFile));
 

@@ -11,8 +11,8 @@ const downloading: UpdateStatus = {
   newSize: 204_800,
 };
 
-describe('the update status', () => {
-  it('has the lines of update_engine_client', () => {
+describe('update status format', () => {
+  it('round-trips the lines of update_engine_client', () => {
     const text = updateStatusForm(downloading);
 
     expect(text).toBe(
@@ -22,13 +22,13 @@ describe('the update status', () => {
     expect(readUpdateStatus(text)).toEqual(downloading);
   });
 
-  it('is read with a byte order mark', () => {
+  it('accepts a byte order mark', () => {
     const text = '\ufeffCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\r\n';
 
     expect(readUpdateStatus(text).operation).toBe('UPDATE_STATUS_UPDATED_NEED_REBOOT');
   });
 
-  it('keeps each value on its line', () => {
+  it('escapes newlines, so that a value cannot inject another line', () => {
     const newVersion = 'a\nCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT';
 
     const text = updateStatusForm({ ...idleUpdate, newVersion });
@@ -36,7 +36,7 @@ describe('the update status', () => {
     expect(readUpdateStatus(text).operation).toBe('UPDATE_STATUS_IDLE');
   });
 
-  it('is idle where lines are missing', () => {
+  it('uses idle defaults for missing lines', () => {
     expect(readUpdateStatus('')).toEqual(idleUpdate);
     expect(readUpdateStatus('NEW_VERSION=2\n')).toEqual({ ...idleUpdate, newVersion: '2' });
   });
@@ -45,7 +45,7 @@ describe('the update status', () => {
     ['CURRENT_OP=REBOOT', 'the update status has CURRENT_OP="REBOOT", which is not one of UPDATE_'],
     ['PROGRESS=half', 'the update status has PROGRESS="half", which is not a number'],
     ['NEW_SIZE=', 'the update status has NEW_SIZE="", which is not a number'],
-  ])('with %s is refused', (text, message) => {
+  ])('rejects %s', (text, message) => {
     const read = (): unknown => readUpdateStatus(text);
 
     expect(read).toThrow(expect.objectContaining({ code: 'E_UPDATE_STATUS' }));

@@ -17,18 +17,36 @@ function periodAt(now: string, start: string, length: string): string {
   return [begin, end].map((time) => new Date(time).toISOString().slice(0, 16)).join(' ');
 }
 
-describe('a window', () => {
+describe('currentOrNextPeriod', () => {
   // All dates are in January 2026. The 7th is a Wednesday.
   it.each([
-    ['is ahead today', '07T10:00', '14:00', '1h', '07T13:00 07T14:00'],
-    ['is open', '07T13:30', '14:00', '1h', '07T13:00 07T14:00'],
-    ['is open at its end', '07T14:00', '14:00', '1h', '07T13:00 07T14:00'],
-    ['is over until tomorrow', '07T14:01', '14:00', '1h', '08T13:00 08T14:00'],
-    ['is open after midnight', '07T01:00', '23:00', '4h', '06T22:00 07T02:00'],
-    ['is a moment', '07T13:01', '14:00', '0', '08T13:00 08T13:00'],
-    ['is ahead this week', '07T10:00', 'Thu 23:00', '2h', '08T22:00 09T00:00'],
-    ['is over until next week', '07T10:00', 'tue 23:00', '2h', '13T22:00 14T00:00'],
-    ['is open for days', '07T10:00', 'THU 12:00', '160h', '01T11:00 08T03:00'],
+    ['returns a window later today', '07T10:00', '14:00', '1h', '07T13:00 07T14:00'],
+    ['returns the open window', '07T13:30', '14:00', '1h', '07T13:00 07T14:00'],
+    ['includes the end of a window', '07T14:00', '14:00', '1h', '07T13:00 07T14:00'],
+    [
+      'returns tomorrow’s window once today’s has closed',
+      '07T14:01',
+      '14:00',
+      '1h',
+      '08T13:00 08T14:00',
+    ],
+    ['returns a window that spans midnight', '07T01:00', '23:00', '4h', '06T22:00 07T02:00'],
+    ['supports a window of zero length', '07T13:01', '14:00', '0', '08T13:00 08T13:00'],
+    ['returns a weekly window later this week', '07T10:00', 'Thu 23:00', '2h', '08T22:00 09T00:00'],
+    [
+      'returns next week’s window once this week’s has closed',
+      '07T10:00',
+      'tue 23:00',
+      '2h',
+      '13T22:00 14T00:00',
+    ],
+    [
+      'returns a window that has been open for days',
+      '07T10:00',
+      'THU 12:00',
+      '160h',
+      '01T11:00 08T03:00',
+    ],
   ])('%s', (_how, now, start, length, period) => {
     const found = periodAt(`2026-01-${now}`, start, length);
 
@@ -36,11 +54,26 @@ describe('a window', () => {
   });
 
   it.each([
-    ['has its time of day in summer', '2026-07-01T00:00', '14:00', '2026-07-01T12:00'],
-    ['keeps it when summer begins', '2026-03-28T14:30', '14:00', '2026-03-29T12:00'],
-    ['keeps it when summer ends', '2026-10-24T13:30', '14:00', '2026-10-25T13:00'],
-    ['is later where the clock has no such time', '2026-03-28T12:00', '02:30', '2026-03-29T01:30'],
-    ['is the first of two', '2026-10-24T12:00', '02:30', '2026-10-25T00:30'],
+    ['uses local time in summer', '2026-07-01T00:00', '14:00', '2026-07-01T12:00'],
+    [
+      'keeps the local time when daylight saving time starts',
+      '2026-03-28T14:30',
+      '14:00',
+      '2026-03-29T12:00',
+    ],
+    [
+      'keeps the local time when daylight saving time ends',
+      '2026-10-24T13:30',
+      '14:00',
+      '2026-10-25T13:00',
+    ],
+    ['moves a skipped start time later', '2026-03-28T12:00', '02:30', '2026-03-29T01:30'],
+    [
+      'uses the first occurrence of a repeated start time',
+      '2026-10-24T12:00',
+      '02:30',
+      '2026-10-25T00:30',
+    ],
   ])('%s', (_how, now, start, begin) => {
     expect(periodAt(now, start, '1h')).toBe(
       `${begin} ${new Date(Date.parse(`${begin}:00Z`) + 3_600_000).toISOString().slice(0, 16)}`,
@@ -48,7 +81,7 @@ describe('a window', () => {
   });
 });
 
-it('without settings there is none', () => {
+it('returns no window if start and length are both empty', () => {
   expect(parseWindow('', '')).toBeUndefined();
 });
 
@@ -75,7 +108,7 @@ it.each([
   ['14:00', '-1h', 'duration cannot be negative'],
   ['14:00', '24h', 'duration cannot exceed period'],
   ['Thu 14:00', '168h', 'duration cannot exceed period'],
-])('%j for %j is refused: E_REBOOT_WINDOW', (start, length, why) => {
+])('rejects start %j with length %j (E_REBOOT_WINDOW)', (start, length, why) => {
   const message = why === both ? both : `Error parsing reboot window: ${why}`;
 
   expect(() => parseWindow(start, length)).toThrow(

@@ -243,7 +243,7 @@ export class MvccStore {
     request: TxnRequest,
     stepsMax?: number,
   ): Generator<undefined, Result<TxnResponse>> {
-    if (!isReadOnly(request)) throw new Error('cannot read by a transaction that may write');
+    if (!isReadOnly(request)) throw new Error('readTxn cannot run a transaction that may write');
     const keyspace = this.#keyspace;
     return holdingCompaction(keyspace, readTxnInParts(keyspace, request, this.#paceOf(stepsMax)));
   }

@@ -27,7 +27,7 @@ function withUsers(permissions: readonly Permission[]): AuthStore {
 
 const askerOf = (name: string, { revision }: AuthStore): Asker => ({ name, revision });
 
-describe('rights', () => {
+describe('range permissions', () => {
   const permission = fc.record({ permType: fc.nat({ max: 2 }), key, rangeEnd });
 
   /** A key's immediate successor is the key plus "\0", so any gap between permissions starts at the end of one. */
@@ -37,7 +37,7 @@ describe('rights', () => {
   };
   const endsOf = ({ key: one, rangeEnd: end }: Permission): string[] => [`${one}\0`, end];
 
-  it('cover a range when single keys would all be allowed', () => {
+  it('allows a range exactly if every key in it is allowed', () => {
     const cases = fc.tuple(fc.array(permission, { maxLength: 5 }), key, rangeEnd);
     fc.assert(
       fc.property(cases, ([permissions, from, end]) => {
@@ -65,7 +65,7 @@ describe('rights', () => {
   }
 });
 
-describe('a request', () => {
+describe('Access', () => {
   const auth = withUsers([
     { permType: reading, key: 'r', rangeEnd: 's' },
     { permType: writing, key: 'w', rangeEnd: 'x' },
@@ -78,16 +78,24 @@ describe('a request', () => {
   const no = 'permissionDenied';
 
   it.each([
-    ['reads', access.refusalOfRange(ann, range('r1')), undefined],
-    ['reads what it may only write', access.refusalOfRange(ann, range('w1')), no],
-    ['writes', access.refusalOfPut(ann, put('w1')), undefined],
-    ['writes what it may only read', access.refusalOfPut(ann, put('r1')), no],
-    ['also reads when it writes', access.refusalOfPut(ann, put('w', '', { prevKv: true })), no],
-    ['takes a lease of others', access.refusalOfPut(ann, put('w', '', { lease: 7n })), no],
-    ['deletes', access.refusalOfDelete(ann, deleteRange('w', 'x')), undefined],
-    ['deletes too much', access.refusalOfDelete(ann, deleteRange('w', 'y')), no],
+    ['a read of a readable key', access.refusalOfRange(ann, range('r1')), undefined],
+    ['a read of a write-only key', access.refusalOfRange(ann, range('w1')), no],
+    ['a put to a writable key', access.refusalOfPut(ann, put('w1')), undefined],
+    ['a put to a read-only key', access.refusalOfPut(ann, put('r1')), no],
     [
-      'hides a read in a branch of a nested transaction',
+      'a put with prevKv to a write-only key',
+      access.refusalOfPut(ann, put('w', '', { prevKv: true })),
+      no,
+    ],
+    [
+      'a put with a lease that has forbidden keys',
+      access.refusalOfPut(ann, put('w', '', { lease: 7n })),
+      no,
+    ],
+    ['a delete of a writable range', access.refusalOfDelete(ann, deleteRange('w', 'x')), undefined],
+    ['a delete past the writable range', access.refusalOfDelete(ann, deleteRange('w', 'y')), no],
+    [
+      'a forbidden read in a nested transaction',
       access.refusalOfTxn(
         ann,
         txn({
@@ -96,26 +104,34 @@ describe('a request', () => {
       ),
       no,
     ],
-    ['ends a lease of others', access.refusalOfLease(ann, 'write', 7n), no],
-    ['ends one as root', access.refusalOfLease(askerOf('root', auth), 'write', 7n), undefined],
+    ['revoking a lease that has forbidden keys', access.refusalOfLease(ann, 'write', 7n), no],
     [
-      'comes with what was known before a change',
+      'revoking any lease as root',
+      access.refusalOfLease(askerOf('root', auth), 'write', 7n),
+      undefined,
+    ],
+    [
+      'a request with a stale auth revision',
       access.refusalOfRange({ ...ann, revision: ann.revision - 1 }, range('r1')),
       'oldAuthRevision',
     ],
     [
-      'names no user',
+      'a request without a user',
       access.refusalOfRange({ name: '', revision: 0 }, range('r1')),
       'emptyUserName',
     ],
-    ['names one who is gone', access.refusalOfRange(askerOf('eve', auth), range('r1')), no],
-  ])('that %s: %s', (_what, refusal, expected) => {
+    [
+      'a request from an unknown user',
+      access.refusalOfRange(askerOf('eve', auth), range('r1')),
+      no,
+    ],
+  ])('checks %s (error: %s)', (_what, refusal, expected) => {
     expect(refusal).toBe(expected);
   });
 });
 
-describe('users and roles', () => {
-  it('refuse rights over nothing, and rights that are none', () => {
+describe('AuthStore', () => {
+  it('rejects a missing permission, an empty range and an empty key', () => {
     const auth = withUsers([]);
     auth.addRole('r');
     const permission = { permType: reading, key: 'b', rangeEnd: 'a' };
@@ -126,7 +142,7 @@ describe('users and roles', () => {
     expect(auth.role('r')?.permissions).toEqual([]);
   });
 
-  it('are the same from their data, and none without', () => {
+  it('restores from its data, and resets without data', () => {
     const auth = withUsers([{ permType: writing, key: 'w', rangeEnd: '' }]);
     const other = new AuthStore();
 

@@ -22,47 +22,51 @@ const nested = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => (
 const puts = (count: number, from = 0): RequestOp[] =>
   Array.from({ length: count }, (_, at) => putOf(`k${from + at}`));
 
-describe('single requests', () => {
-  it('need a key', () => {
+describe('request validation', () => {
+  it('rejects an empty key', () => {
     expect(checkPut(put(''))).toBe('emptyKey');
     expect(checkRange(range('', '\0'))).toBe('emptyKey');
     expect(checkDeleteRange(deleteRange('', '\0'))).toBe('emptyKey');
   });
 
-  it('give no value or lease that they want to have ignored', () => {
+  it('rejects a value or lease that the request also asks to ignore', () => {
     expect(checkPut(put('a', 'x', { ignoreValue: true }))).toBe('valueProvided');
     expect(checkPut(put('a', '', { ignoreLease: true, lease: 1n }))).toBe('leaseProvided');
     expect(checkPut(put('a', '', { ignoreValue: true, ignoreLease: true }))).toBeUndefined();
   });
 
-  it('sort by what exists', () => {
+  it('rejects unknown sort options', () => {
     expect(checkRange(range('a', 'b', { sortTarget: 5 }))).toBe('invalidSortOption');
     expect(checkRange(range('a', 'b', { sortOrder: 3 }))).toBe('invalidSortOption');
     expect(checkRange(range('a', 'b', { sortOrder: 2, sortTarget: 4 }))).toBeUndefined();
   });
 
-  it('ask for no lease of more than 285 years', () => {
+  it('rejects a lease TTL of more than about 285 years', () => {
     expect(checkLeaseGrant({ ttl: 9_000_000_001, id: 0n })).toBe('leaseTtlTooLarge');
     expect(checkLeaseGrant({ ttl: 9_000_000_000, id: 0n })).toBeUndefined();
   });
 });
 
-describe('a transaction', () => {
+describe('transaction validation', () => {
   const ok = undefined;
   const cases: readonly [string, TxnRequest, MvccError | undefined][] = [
     ['128 operations', txn({ success: puts(128) }), ok],
     ['129 operations', txn({ failure: puts(129) }), 'tooManyOperations'],
-    ['1 and 127 nested', txn({ success: [nested(puts(127))] }), ok],
-    ['1 and 128 nested', txn({ success: [nested(puts(128))] }), 'tooManyOperations'],
+    ['127 operations in a nested transaction', txn({ success: [nested(puts(127))] }), ok],
     [
-      '64 with 64 nested in each',
+      '128 operations in a nested transaction',
+      txn({ success: [nested(puts(128))] }),
+      'tooManyOperations',
+    ],
+    [
+      '64 nested transactions of 64 operations each',
       txn({ success: Array.from({ length: 64 }, (_, at) => nested(puts(64, at * 64))) }),
       ok,
     ],
     ['a compare without a key', txn({ compare: [compare('')] }), 'emptyKey'],
-    ['an operation without content', txn({ failure: [{}] }), 'keyNotFound'],
+    ['an empty operation', txn({ failure: [{}] }), 'keyNotFound'],
     [
-      'an empty key before an equal one',
+      'both an empty key and a duplicate key',
       txn({ success: [...puts(1), ...puts(1), putOf('')] }),
       'emptyKey',
     ],
@@ -74,12 +78,12 @@ describe('a transaction', () => {
       ok,
     ],
     [
-      'the same key nested and not',
+      'the same key inside and outside a nested transaction',
       txn({ success: [putOf('a'), nested([], [putOf('a')])] }),
       'duplicateKey',
     ],
     [
-      'the same key in two nested ones',
+      'the same key in two nested transactions',
       txn({ success: [nested([putOf('a')]), nested([putOf('a')])] }),
       'duplicateKey',
     ],
@@ -88,7 +92,7 @@ describe('a transaction', () => {
       txn({ success: [putOf('b'), deletionOf('a', 'c')] }),
       'duplicateKey',
     ],
-    ['a put behind a deleted range', txn({ success: [deletionOf('a', 'b'), putOf('b')] }), ok],
+    ['a put just past a deleted range', txn({ success: [deletionOf('a', 'b'), putOf('b')] }), ok],
     ['a put of a deleted key', txn({ failure: [deletionOf('b'), putOf('b')] }), 'duplicateKey'],
     [
       'a nested put in a deleted range',
@@ -107,24 +111,24 @@ describe('a transaction', () => {
       ok,
     ],
     [
-      'nested: deletion, then put',
+      'a nested deletion followed by a nested put',
       txn({ success: [nested([deletionOf('b')]), nested([putOf('b')])] }),
       'duplicateKey',
     ],
     // etcd accepts the next two cases, because its overlap check misses them.
     [
-      'nested: put, then deletion',
+      'a nested put followed by a nested deletion',
       txn({ success: [nested([putOf('b')]), nested([deletionOf('b')])] }),
       ok,
     ],
-    ['a deletion without an end', txn({ success: [putOf('b'), deletionOf('a', '\0')] }), ok],
+    ['a put in an open-ended deletion', txn({ success: [putOf('b'), deletionOf('a', '\0')] }), ok],
   ];
 
-  it.each(cases)('with %s', (_, request, error) => {
+  it.each(cases)('checks a transaction with %s', (_, request, error) => {
     expect(checkTxn(request, 128)).toBe(error);
   });
 
-  it('only reads when no branch can write', () => {
+  it('considers every branch in isReadOnly and isSerializable', () => {
     const read = { requestRange: range('a') };
     const local = { requestRange: range('a', '', { serializable: true }) };
     expect(isReadOnly(txn({ success: [read, nested([read])] }))).toBe(true);

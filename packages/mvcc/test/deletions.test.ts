@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 
 function sure<Response>(result: Result<Response>): Response {
-  if (!result.ok) throw new Error(`refused: ${result.error}`);
+  if (!result.ok) throw new Error(`rejected: ${result.error}`);
   return result.response;
 }
 
@@ -30,7 +30,7 @@ function eventsFrom(startRevision: number): readonly Event[] {
   return reading.events;
 }
 
-it('a deletion of all keys looks at none of them', () => {
+it('deletes all keys without visiting any of them', () => {
   let visits = 0;
   const stop = countVisits(() => (visits += 1));
   const { deleted } = sure(store.deleteRange(deleteRange('\0', '\0')));
@@ -40,7 +40,7 @@ it('a deletion of all keys looks at none of them', () => {
   expect([read(), store.keys]).toEqual([[], 0]);
 });
 
-it('it tells who watches a single key, and looks at no others', () => {
+it('notifies single-key watchers of a bulk deletion without visiting other keys', () => {
   const more = keys.map((key) => `more ${key}`);
   for (const key of more) store.put(put(key, key));
   const told: (readonly Event[])[] = [];
@@ -59,7 +59,7 @@ it('it tells who watches a single key, and looks at no others', () => {
   expect(visits).toBeLessThan(10 * watched.length);
 });
 
-it('it is in the history as if each had been deleted by itself', () => {
+it('records a bulk deletion in the history as individual deletions', () => {
   store.deleteRange(deleteRange('0010', '2990'));
   const { revision } = store;
 
@@ -74,7 +74,7 @@ it('it is in the history as if each had been deleted by itself', () => {
   );
 });
 
-it('keys of it that come again are new ones', () => {
+it('treats a key that is put after a bulk deletion as new', () => {
   store.deleteRange(deleteRange('\0', '\0'));
   store.put(put('1000', 'again'));
   store.deleteRange(deleteRange('\0', '\0'));
@@ -89,7 +89,7 @@ it('keys of it that come again are new ones', () => {
   ]);
 });
 
-it('single keys of it come again without a look at the others', () => {
+it('recreates single keys after a bulk deletion without visiting the others', () => {
   store.deleteRange(deleteRange('\0', '\0'));
   const again = keys.filter((_, i) => i % 300 === 0);
   let visits = 0;
@@ -102,7 +102,7 @@ it('single keys of it come again without a look at the others', () => {
   expect(read({ revision: store.revision - again.length - 1 })).toEqual(keys);
 });
 
-it('two in one transaction share a revision, and what comes between them', () => {
+it('gives two bulk deletions and a put in one transaction the same revision', () => {
   const everything = { requestDeleteRange: deleteRange('\0', '\0') };
   const { responses } = sure(
     store.txn(txn({ success: [everything, { requestPut: put('0001') }, everything] })),
@@ -112,7 +112,7 @@ it('two in one transaction share a revision, and what comes between them', () =>
   expect(eventsFrom(store.revision)).toHaveLength(3002);
 });
 
-it('compaction leaves nothing of it', () => {
+it('frees everything after a bulk deletion is compacted', () => {
   store.deleteRange(deleteRange('\0', '\0'));
   store.compact(store.revision);
   while (store.continueCompaction());
@@ -128,7 +128,7 @@ it('compaction leaves nothing of it', () => {
   expect([picture.revision, picture.keys]).toEqual([store.revision, 0]);
 });
 
-it('keys that hang on a lease leave it', () => {
+it('detaches deleted keys from their lease', () => {
   store.grant(7n, 60);
   for (const key of ['1000', '2000']) store.put(put(key, '', { lease: 7n }));
   store.deleteRange(deleteRange('0', '1500'));

@@ -10,7 +10,7 @@ function storeWithLeases(...ids: bigint[]): MvccStore {
   return store;
 }
 
-it('a key hangs on the lease of its last put', () => {
+it('attaches a key to the lease of its last put', () => {
   const store = storeWithLeases(1n, -2n);
   for (const key of ['a', 'b', 'c', 'd']) store.put(put(key, '', { lease: 1n }));
   store.put(put('a', '', { lease: -2n }));
@@ -22,7 +22,7 @@ it('a key hangs on the lease of its last put', () => {
   expect([...(store.lease(-2n)?.keys ?? [])]).toEqual(['a']);
 });
 
-it('a lease takes its keys with it in one revision, in their order', () => {
+it("deletes a revoked lease's keys in one revision, in key order", () => {
   const store = storeWithLeases(1n, 2n);
   for (const key of ['c', 'a', 'b']) store.put(put(key, '', { lease: 1n }));
   const { lines } = watch(store, {});
@@ -34,7 +34,7 @@ it('a lease takes its keys with it in one revision, in their order', () => {
   expect(store.revoke([1n])).toEqual({ ok: false, error: 'leaseNotFound' });
 });
 
-it('a lease remembers where it was renewed', () => {
+it('records the log index of a lease renewal', () => {
   const store = storeWithLeases(1n);
   store.renew(1n, 4);
 
@@ -42,7 +42,7 @@ it('a lease remembers where it was renewed', () => {
   expect(store.renew(2n, 4)).toEqual({ ok: false, error: 'leaseNotFound' });
 });
 
-it('an id is given once, and none is no id', () => {
+it('rejects a duplicate lease ID, ID 0, and a put with an unknown lease', () => {
   const store = storeWithLeases(1n);
 
   expect(store.grant(1n, 5)).toEqual({ ok: false, error: 'leaseExists' });

@@ -18,7 +18,7 @@ import * as arbitrary from './support/arbitraries.js';
 import { answerJson, ask, etcd, readStream, requestJson, startEtcd } from './support/gateway.js';
 
 const hasEtcd = existsSync(etcd);
-if (!hasEtcd) console.log(`mvcc: no ${etcd} here, not compared with it`);
+if (!hasEtcd) console.log(`mvcc: no ${etcd} found, skipping the comparison`);
 
 const texts: Partial<Record<MvccError, string>> = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
@@ -51,7 +51,7 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: kind('revoke'), id }) },
 );
 
-it.runIf(hasEtcd)('a real etcd answers the same', async () => {
+it.runIf(hasEtcd)('returns the same responses, revisions and events as a real etcd', async () => {
   const seed = fc.sample(fc.nat(), 1)[0]!;
   const url = await startEtcd();
   const store = new MvccStore();

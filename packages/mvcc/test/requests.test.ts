@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { KeyValue } from '../src/index.js';
 
-it('a key with any bytes sorts as its bytes do', () => {
+it('sorts keys with arbitrary bytes in byte order', () => {
   const kv = (key: string): KeyValue => ({
     key,
     createRevision: 2,

@@ -39,8 +39,8 @@ const change = (modRevision: number, key: string, value?: string): KeyValue => (
   lease: 0n,
 });
 
-describe('the content of another store', () => {
-  it('is the same here and in a snapshot, though its compaction had dropped deletions or was cut off', () => {
+describe('MvccStore.load', () => {
+  it('imports content whose compaction dropped deletions or was interrupted, and snapshots it', () => {
     const store = new MvccStore();
     const old = [change(2, 'a', '1'), change(3, 'a', '2'), change(4, 'b', '1'), change(5, 'b')];
     // Revision 6 was a deletion.
@@ -58,7 +58,7 @@ describe('the content of another store', () => {
     }
   });
 
-  it('goes on at its revision, though nothing is left of the last changes', () => {
+  it('continues from the compacted revision even if no later change exists', () => {
     const store = new MvccStore();
 
     store.load({ compactRevision: 9, versions: [change(2, 'a', '1')], leases: [] });
@@ -68,8 +68,8 @@ describe('the content of another store', () => {
   });
 });
 
-describe('a store that leaves revisions out', () => {
-  it('ends watches of the past, and is the same in a snapshot', () => {
+describe('MvccStore.leaveOutRevisions', () => {
+  it('makes the skipped revisions unreadable, also after a snapshot is restored', () => {
     const store = filledStore();
     const before = store.range(range('\0', '\0'));
     const { revision } = store;
@@ -90,8 +90,8 @@ describe('a store that leaves revisions out', () => {
   });
 });
 
-describe('a snapshot', () => {
-  it('shows the moment when it began', () => {
+describe('snapshots', () => {
+  it('captures the state at its start', () => {
     const store = filledStore();
     const wanted = store.range(range('\0', '\0'));
     const { revision } = store;
@@ -113,7 +113,7 @@ describe('a snapshot', () => {
     expect(chunks.length).toBeGreaterThan(3);
   });
 
-  it('makes compaction wait until it is finished or cancelled', () => {
+  it('holds back compaction until it is finished or canceled', () => {
     const store = filledStore();
     const [first, second] = [store.beginSnapshot(), store.beginSnapshot()];
     store.compact(store.revision);
@@ -129,7 +129,7 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it('is refused when any byte is wrong or missing, and nothing changes', () => {
+  it('rejects any corrupted or missing byte and leaves the store unchanged', () => {
     const bytes = bytesOf(filledStore());
     const store = new MvccStore();
     store.put(put('kept'));
@@ -154,14 +154,14 @@ describe('a snapshot', () => {
     expect(store.revision).toBe(filledStore().revision);
   });
 
-  it('of a version that is not known is refused by name', () => {
+  it('rejects an unknown format version and names it', () => {
     const bytes = bytesOf(new MvccStore());
     bytes[8] = 2;
     expect(() => new MvccStore().restore([bytes])).toThrow('version 2 is not supported');
   });
 });
 
-it('watchers go on from where they were over a restored snapshot', () => {
+it('resumes watchers from their next revision after a restore', () => {
   const leader = new MvccStore();
   const follower = new MvccStore();
   for (const store of [leader, follower]) store.put(put('a', 'v2'));
@@ -178,7 +178,7 @@ it('watchers go on from where they were over a restored snapshot', () => {
   expect(later.lines).toEqual([]);
 });
 
-it('watchers are told when a restored snapshot has lost what they need', () => {
+it('reports a compaction to watchers whose revisions the restored snapshot lacks', () => {
   const [leader, follower] = [new MvccStore(), new MvccStore()];
   const { watcher } = watch(follower, {});
   for (const value of ['v2', 'v3', 'v4']) leader.put(put('a', value));
@@ -189,8 +189,8 @@ it('watchers are told when a restored snapshot has lost what they need', () => {
   expect(watcher.read(1000)).toEqual({ kind: 'compacted', compactRevision: 3 });
 });
 
-describe('the hash', () => {
-  it('is that of the content, however a member came to it', () => {
+describe('MvccStore.hash', () => {
+  it('depends only on the content, not on how a member got it', () => {
     const [store, other, restored] = [filledStore(), filledStore(), new MvccStore()];
     while (other.continueCompaction());
     restored.restore(snapshotOf(store));
@@ -202,7 +202,7 @@ describe('the hash', () => {
     expect(hashes[0]).toMatchObject({ response: { compactRevision: 4 } });
   });
 
-  it('differs with every part of a pair', () => {
+  it('depends on the key, value and lease', () => {
     const hashOf = (write: (store: MvccStore) => unknown): unknown => {
       const store = new MvccStore();
       store.grant(1n, 60);

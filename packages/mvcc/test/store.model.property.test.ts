@@ -302,7 +302,7 @@ function resultOf(store: MvccStore, [kind, request]: Step): Result<unknown> | un
   }
 }
 
-it('answers as the naive model does', () => {
+it('matches the naive model for any sequence of requests', () => {
   const writes = [of('put'), of('put'), of('put'), of('deleteRange'), of('txn'), of('txn')];
   const rest = (Object.keys(kinds) as (keyof Kinds)[]).map((kind) => of(kind));
   const step = fc.oneof(...writes, ...writes, ...rest);

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { compare, deleteRange, put, range, txn } from './support/requests.js';
 
 function sure<Response>(result: Result<Response>): Response {
-  if (!result.ok) throw new Error(`refused: ${result.error}`);
+  if (!result.ok) throw new Error(`rejected: ${result.error}`);
   return result.response;
 }
 
@@ -13,7 +13,7 @@ const keysOf = (store: MvccStore, more = {}): string[] =>
   sure(store.range(range('\0', '\0', more))).kvs.map(({ key }) => key);
 
 describe('revisions', () => {
-  it('start at 1 and grow by one with each request that changes something', () => {
+  it('starts at 1 and increments once per request that changes a key', () => {
     const store = new MvccStore();
     const before = store.revision;
     store.deleteRange(deleteRange('a', 'z'));
@@ -24,7 +24,7 @@ describe('revisions', () => {
     expect([before, afterNothing, store.revision]).toEqual([1, 1, 3]);
   });
 
-  it('begin a key anew after its deletion', () => {
+  it('resets the version and create revision of a key after its deletion', () => {
     const store = new MvccStore();
     store.put(put('a', 'x'));
     store.put(put('a', 'y'));
@@ -43,8 +43,8 @@ describe('revisions', () => {
   });
 });
 
-describe('a range', () => {
-  it('is sorted before it is cut', () => {
+describe('range reads', () => {
+  it('sorts before applying the limit', () => {
     const store = new MvccStore();
     for (const [key, value] of ['ac', 'bd', 'cb']) store.put(put(key!, value));
 
@@ -53,7 +53,7 @@ describe('a range', () => {
     expect([kvs[0]?.key, more, count]).toEqual(['c', true, 3]);
   });
 
-  it('is found and sorted in parts, and shows nothing that was written meanwhile', () => {
+  it('reads and sorts incrementally, ignoring concurrent writes', () => {
     const store = new MvccStore();
     const keys = Array.from({ length: 10_000 }, (_, i) => String(i).padStart(5, '0'));
     for (const key of keys) store.put(put(key, key.slice(-1)));
@@ -75,7 +75,7 @@ describe('a range', () => {
     expect(sure(part.value).kvs.map(({ key }) => key)).toEqual(expected);
   });
 
-  it('pauses as often where many short ones are read as where one is long', () => {
+  it('yields across many short reads as it does within one long read', () => {
     const store = new MvccStore();
     for (let i = 0; i < 1_000; i += 1) store.put(put(String(i)));
 
@@ -88,7 +88,7 @@ describe('a range', () => {
     expect(pauses).toBeGreaterThanOrEqual(10);
   });
 
-  it('holds up no compaction that was there before it, however many follow each other', () => {
+  it('does not let overlapping reads block an earlier compaction', () => {
     const store = new MvccStore();
     for (let i = 0; i < 20; i += 1) store.put(put('a', String(i)));
     const read = (): Iterator<undefined> => store.rangeInParts(range('\0', '\0'), 1);
@@ -104,7 +104,7 @@ describe('a range', () => {
     expect(store.isCompacting).toBe(false);
   });
 
-  it('whose end is not behind its key is empty', () => {
+  it('returns nothing if the range end is not after the key', () => {
     const store = new MvccStore();
     store.put(put('b'));
 
@@ -112,7 +112,7 @@ describe('a range', () => {
     expect(sure(store.range(range('b', 'a'))).kvs).toEqual([]);
   });
 
-  it('keeps its order over many keys', () => {
+  it('keeps thousands of keys in order', () => {
     const store = new MvccStore();
     const numbers = Array.from({ length: 3000 }, (_, at) => (at * 1009) % 3000);
     const name = (number: number): string => `k${String(number).padStart(4, '0')}`;
@@ -130,8 +130,8 @@ describe('a range', () => {
   });
 });
 
-describe('a transaction', () => {
-  it('decides everything by the store before it, and reads what it has written', () => {
+describe('transactions', () => {
+  it('evaluates comparisons on the prior state, but reads its own writes', () => {
     const store = new MvccStore();
     const isMissing = { compare: [compare('a')], success: [{ requestRange: range('a') }] };
     const request = txn({
@@ -151,7 +151,7 @@ describe('a transaction', () => {
     expect(inner?.responses[0]?.responseRange).toMatchObject({ header: { revision: 2 }, count: 1 });
   });
 
-  it('does nothing when an operation of the chosen branch cannot be done', () => {
+  it('changes nothing if an operation in the chosen branch is invalid', () => {
     const store = new MvccStore();
     const impossible = [
       [{ requestPut: put('b', '', { ignoreValue: true }) }, 'keyNotFound'],
@@ -168,7 +168,7 @@ describe('a transaction', () => {
     expect(sure(store.txn(elsewhere)).succeeded).toBe(true);
   });
 
-  it('never finds the value of a missing key equal or unequal', () => {
+  it('fails every value comparison on a missing key', () => {
     const store = new MvccStore();
     const succeeds = (more: object): boolean =>
       sure(store.readTxn(txn({ compare: [compare('a', more)] }))).succeeded;
@@ -177,7 +177,7 @@ describe('a transaction', () => {
     expect(succeeds({ target: 4, result: 0 })).toBe(true);
   });
 
-  it('waits for the next turn when others before it have done enough for one', () => {
+  it('yields first if earlier writes have used up the step budget', () => {
     const store = new MvccStore();
     const keys = Array.from({ length: 2000 }, (_, i) => ({ requestPut: put(`key-${i}`) }));
     const isDoneAtOnce = Array.from({ length: 5 }, () => {
@@ -190,13 +190,13 @@ describe('a transaction', () => {
     expect(isDoneAtOnce).toEqual([true, true, false, true, false]);
   });
 
-  it('that may write is not read outside of the log', () => {
+  it('throws if readTxn gets a transaction that may write', () => {
     const request = txn({ failure: [{ requestPut: put('a') }] });
     expect(() => new MvccStore().readTxn(request)).toThrow('may write');
   });
 });
 
-it('compaction at revision 0 is taken once, as by etcd', () => {
+it('accepts a compaction at revision 0 once, like etcd', () => {
   const store = new MvccStore();
 
   expect(store.compact(-1)).toEqual({ ok: false, error: 'compacted' });
@@ -204,7 +204,7 @@ it('compaction at revision 0 is taken once, as by etcd', () => {
   expect(store.compact(0)).toEqual({ ok: false, error: 'compacted' });
 });
 
-it('the hash of a negative revision covers nothing, and says so', () => {
+it('hashes no versions for a negative revision, and reports that revision', () => {
   const store = new MvccStore();
   const { hash, hashRevision } = sure(store.hash(-1));
   store.put(put('a'));
@@ -213,7 +213,7 @@ it('the hash of a negative revision covers nothing, and says so', () => {
   expect(sure(store.hash(-1))).toMatchObject({ hash, hashRevision });
 });
 
-it('the hash of a revision is the same while the store goes on, and compaction waits for it', () => {
+it('computes a stable hash during concurrent writes, and holds back compaction', () => {
   const store = new MvccStore();
   for (let i = 0; i < 30; i += 1) store.put(put(`key-${i % 10}`, String(i)));
   store.compact(12);

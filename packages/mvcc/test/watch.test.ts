@@ -8,7 +8,7 @@ import { textOf, watch } from './support/told.js';
 const readText = (reading: WatchReading): string =>
   reading.kind === 'events' ? textOf(reading.events) : `compacted ${reading.compactRevision}`;
 
-it('a revision comes as one, in the order of its operations', () => {
+it('delivers a revision as one batch, in operation order', () => {
   const store = new MvccStore();
   store.put(put('b'));
   store.put(put('a'));
@@ -27,7 +27,7 @@ it('a revision comes as one, in the order of its operations', () => {
   expect(lines).toEqual(['4: put z=x, delete a, delete b, put d=y']);
 });
 
-it('watchers with the same wishes share one array of events', () => {
+it('shares one event array among watchers with the same options', () => {
   const store = new MvccStore();
   const same = [watch(store, { key: 'a' }), watch(store, { key: 'a' })];
   const single = watch(store, { key: 'a', rangeEnd: '' });
@@ -42,7 +42,7 @@ it('watchers with the same wishes share one array of events', () => {
   expect(same[0]?.batches[1]).toMatchObject([{ prevKv: undefined }]);
 });
 
-it('the pair before an event is that before the whole revision', () => {
+it('sets prevKv to the value from before the whole revision', () => {
   const store = new MvccStore();
   store.put(put('a', 'old'));
   const { batches } = watch(store, { prevKv: true });
@@ -56,7 +56,7 @@ it('the pair before an event is that before the whole revision', () => {
   expect(batches[0]).toMatchObject([{ prevKv: { value: 'old' } }, { prevKv: { value: 'old' } }]);
 });
 
-it('a watcher from the past reads up to now and is live then', () => {
+it('lets a watcher that starts in the past catch up and become live', () => {
   const store = new MvccStore();
   for (const value of ['v2', 'v3', 'v4']) store.put(put('a', value));
   const { watcher, lines } = watch(store, { startRevision: 3 });
@@ -71,7 +71,7 @@ it('a watcher from the past reads up to now and is live then', () => {
   expect(lines).toEqual(['6: put a=v6']);
 });
 
-it('a watcher of a coming revision is silent until then', () => {
+it('delivers nothing before a future start revision', () => {
   const store = new MvccStore();
   const { watcher, lines } = watch(store, { startRevision: 3 });
 
@@ -83,7 +83,7 @@ it('a watcher of a coming revision is silent until then', () => {
   expect(lines).toEqual(['3: put a=y']);
 });
 
-it('one that pauses all others while a revision is handed out makes none of them miss it', () => {
+it('loses no events if a listener pauses all watchers during delivery', () => {
   const store = new MvccStore();
   const watchers = ['a', 'b', 'c'].map((key) => {
     const options = { key, rangeEnd: '\0', startRevision: 0, filters: [], prevKv: false };
@@ -98,7 +98,7 @@ it('one that pauses all others while a revision is handed out makes none of them
   expect(texts.filter((text) => text === '')).toHaveLength(1);
 });
 
-it('the compacted revision can still be watched from, its deletions too, and none before it', () => {
+it('can start at the compacted revision, including its deletions, but not before it', () => {
   const store = new MvccStore();
   store.put(put('a', 'x'));
   store.deleteRange(deleteRange('a'));
@@ -113,7 +113,7 @@ it('the compacted revision can still be watched from, its deletions too, and non
   expect(watch(store, { startRevision: -1 }).watcher.read(1).kind).toBe('compacted');
 });
 
-it('a pair that compaction will cut off is not shown before either', () => {
+it('omits a compacted prevKv even before its memory is freed', () => {
   const store = new MvccStore();
   for (const value of ['v2', 'v3', 'v4']) store.put(put('a', value));
   store.compact(3);
@@ -123,7 +123,7 @@ it('a pair that compaction will cut off is not shown before either', () => {
   expect(reading).toMatchObject({ events: [{ prevKv: undefined }, { prevKv: { value: 'v3' } }] });
 });
 
-it('an empty range is refused, and no key means the first one', () => {
+it('rejects an empty range, and treats an empty key as the first key', () => {
   const request = {
     progressNotify: false,
     watchId: 0,
@@ -138,7 +138,7 @@ it('an empty range is refused, and no key means the first one', () => {
   expect([check('b', ''), check('', '\0'), check('b', 'c')]).toEqual(Array(3).fill(undefined));
 });
 
-it('watchers of ranges read a very large revision in parts, and miss nothing that comes meanwhile', () => {
+it('lets range watchers read a very large revision incrementally without missing later events', () => {
   const store = new MvccStore();
   const keys = Array.from({ length: 6000 }, (_, i) => String(i).padStart(4, '0'));
   for (const key of keys) store.put(put(key, 'x'));

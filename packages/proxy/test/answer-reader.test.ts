@@ -18,27 +18,30 @@ const answers = {
   ],
 } as const;
 
-describe('an answer', () => {
-  it.each(Object.entries(answers))('that is %s ends with its last byte', (_what, [text, body]) => {
-    const prng = seededPrng(7);
-    const bytes = Buffer.from(text);
-    for (let round = 0; round < 200; round += 1) {
-      const reader = new AnswerReader('GET');
-      const passed: Buffer[] = [];
-      let heads = 0;
-      for (let at = 0; at < bytes.length;) {
-        const end = Math.min(bytes.length, at + 1 + prng.below(round < 50 ? 3 : bytes.length));
-        const piece = reader.read(bytes.subarray(at, end));
-        if (piece.head !== undefined) heads += 1;
-        passed.push(piece.body);
-        expect(piece.isOver).toBe(end === bytes.length);
-        at = end;
+describe('ResponseParser', () => {
+  it.each(Object.entries(answers))(
+    'ends the response exactly at its last byte: %s',
+    (_what, [text, body]) => {
+      const prng = seededPrng(7);
+      const bytes = Buffer.from(text);
+      for (let round = 0; round < 200; round += 1) {
+        const reader = new AnswerReader('GET');
+        const passed: Buffer[] = [];
+        let heads = 0;
+        for (let at = 0; at < bytes.length;) {
+          const end = Math.min(bytes.length, at + 1 + prng.below(round < 50 ? 3 : bytes.length));
+          const piece = reader.read(bytes.subarray(at, end));
+          if (piece.head !== undefined) heads += 1;
+          passed.push(piece.body);
+          expect(piece.isOver).toBe(end === bytes.length);
+          at = end;
+        }
+        expect([heads, Buffer.concat(passed).toString()]).toEqual([1, body]);
       }
-      expect([heads, Buffer.concat(passed).toString()]).toEqual([1, body]);
-    }
-  });
+    },
+  );
 
-  it.each(Object.values(answers))('leaves what follows it: %j', (text) => {
+  it.each(Object.values(answers))('keeps the bytes that follow the response %j', (text) => {
     const reader = new AnswerReader('GET');
 
     const piece = reader.read(Buffer.from(`${text}HTTP/1.1`));
@@ -46,7 +49,7 @@ describe('an answer', () => {
     expect([piece.isOver, reader.rest.toString()]).toEqual([true, 'HTTP/1.1']);
   });
 
-  it('to HEAD has no body, whatever its length', () => {
+  it('expects no body for HEAD, whatever the Content-Length', () => {
     const reader = new AnswerReader('HEAD');
 
     const piece = reader.read(Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n'));
@@ -54,14 +57,14 @@ describe('an answer', () => {
     expect([piece.isOver, reader.keeps]).toEqual([true, true]);
   });
 
-  it('without a length ends with its connection', () => {
+  it('reads a response without a length until the connection closes', () => {
     const reader = new AnswerReader('GET');
 
     expect(reader.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isOver).toBe(false);
     expect([reader.isEndless, reader.keeps]).toEqual([true, false]);
   });
 
-  it('loses the headers that concern one connection', () => {
+  it('removes hop-by-hop headers', () => {
     const head =
       'HTTP/1.1 200 OK\r\nConnection: close\r\nConnection: X-Hop\r\nX-Hop: 1\r\nX-Stays: 2\r\n';
     const reader = new AnswerReader('GET');
@@ -91,7 +94,7 @@ describe('an answer', () => {
     ],
     ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'a header is malformed'],
     ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'a header is malformed'],
-  ])('%j is refused', (text, why) => {
+  ])('rejects %j', (text, why) => {
     expect(() => new AnswerReader('GET').read(Buffer.from(text))).toThrow(
       expect.objectContaining({
         code: 'E_PROXY_ANSWER',

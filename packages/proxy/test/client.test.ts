@@ -30,29 +30,29 @@ function meaning(answer: string): readonly string[] {
 
 const time = { 'Content-Type': 'application/json', 'X-Etcd-Index': '7', Date: 'today' };
 
-describe('raw bytes in a path', () => {
+describe('non-ASCII bytes in a path', () => {
   const raw = Buffer.from('/v2/keys/日').toString('latin1');
   const encoded = '/v2/keys/%E6%97%A5';
 
-  it('arrive percent-encoded either way, also behind other requests', async () => {
-    const upstream = await named('told');
+  it("percent-encodes them on the fast path and in Node's server, also in later requests", async () => {
+    const upstream = await named('served');
     const { url } = await proxyTo([upstream.url]);
     const client = new Client(url);
 
     for (const more of ['', 'X: y\r\n', 'X: y\r\n']) {
       client.send('GET', raw, '', more);
-      await client.heard('told');
+      await client.heard('served');
     }
 
     expect(upstream.seen.map((seen) => seen.url)).toEqual([encoded, encoded, encoded]);
   });
 
-  it.runIf(opensslFound)('arrive percent-encoded over TLS', async () => {
+  it.runIf(opensslFound)('percent-encodes them over TLS', async () => {
     const { cert, key } = makeAuthority(tempDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
     const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });
     onTestFinished(() => tls.close());
-    const upstream = await named('told');
+    const upstream = await named('served');
     const { url } = await proxyTo([upstream.url], {
       listenClientUrls: ['https://127.0.0.1:0'],
       tls,
@@ -62,18 +62,18 @@ describe('raw bytes in a path', () => {
     const [response] = (await once(asked, 'response')) as [IncomingMessage];
 
     expect(response.statusCode).toBe(200);
-    expect((await collect(response)).toString()).toBe('told');
+    expect((await collect(response)).toString()).toBe('served');
     expect(upstream.seen.map((seen) => seen.url)).toEqual([encoded]);
   });
 });
 
-describe('a whole, plain request', () => {
+describe('fast path', () => {
   it.each([
     ['GET', '/v2/keys/a?recursive=true&quorum=true', ''],
     ['PUT', '/v2/keys/a%2Fb?prevExist=true', 'value=%C3%A9\u00e9'],
     ['POST', '/v2/keys/a', ''],
     ['DELETE', '/v2/keys/a?dir=true', ''],
-  ])('%s %s is the same to a member either way, and so is its answer', async (...request) => {
+  ])("forwards %s %s and its response exactly as Node's server does", async (...request) => {
     const upstream = await member((response, { body }) => {
       response.writeHead(201, time).end(`{"got":${body.length}}\n`);
     });
@@ -93,7 +93,7 @@ describe('a whole, plain request', () => {
     expect(Object.keys(one?.headers ?? {}).sort()).toEqual(Object.keys(headers).sort());
   });
 
-  it('gets a large answer at the pace of its reader', async () => {
+  it('applies backpressure to a large response while the client is not reading', async () => {
     const mebibytes = 64;
     let written = 0;
     let drains = 0;
@@ -133,7 +133,7 @@ describe('a whole, plain request', () => {
     expect(bytes).toBeGreaterThan(mebibytes * 1024 * 1024);
   });
 
-  it('waits for those before it on its connection', async () => {
+  it('answers pipelined requests in order', async () => {
     let calls = 0;
     const upstream = await member((response) => {
       calls += 1;
@@ -155,7 +155,7 @@ describe('a whole, plain request', () => {
     );
   });
 
-  it('is counted', async () => {
+  it('counts its requests in the metrics', async () => {
     const { url } = await proxyTo([(await named('a')).url]);
     const client = new Client(url);
     client.send('PUT');
@@ -168,11 +168,11 @@ describe('a whole, plain request', () => {
   });
 });
 
-describe('a member', () => {
+describe('fast path failures', () => {
   it.each([
     ['GET', 502, 'unable to get response from 2 endpoint(s)"'],
     ['PUT', 502, 'unable to get response from 1 endpoint(s): the outcome'],
-  ])('that answers %s nonsense counts as one that failed', async (method, status, message) => {
+  ])('treats an invalid response to %s as a member failure', async (method, status, message) => {
     const odd = 'HTTP/1.1 101 Switching Protocols\r\n\r\n';
     const nonsense = (socket: Socket): void => void socket.once('data', () => socket.write(odd));
     const members = [await rawMember(nonsense), await rawMember(nonsense)];
@@ -186,7 +186,7 @@ describe('a member', () => {
     expect(answer).toContain(message);
   });
 
-  it('that breaks an answer off breaks it off for the client, too', async () => {
+  it('closes the client connection when the member aborts a response', async () => {
     const upstream = await member((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
@@ -201,7 +201,7 @@ describe('a member', () => {
     expect(client.text).toMatch(/half$/);
   });
 
-  it('is free again when the client leaves, and nothing is marked', async () => {
+  it('closes the member connection when the client disconnects, without marking the member failed', async () => {
     const upstream = await member(() => undefined);
     const { url, proxy, log } = await proxyTo([upstream.url]);
     const client = new Client(url);
@@ -217,7 +217,7 @@ describe('a member', () => {
   });
 });
 
-it('a proxy behind another passes the same head on, with both in its way', async () => {
+it('adds one Via entry for each proxy in a chain', async () => {
   const upstream = await named('answer');
   const near = await proxyTo([upstream.url]);
   const far = await proxyTo([near.url], { prng: seededPrng(2) });
@@ -234,7 +234,7 @@ it('a proxy behind another passes the same head on, with both in its way', async
   expect(ways).toEqual([2, 1, 2]);
 });
 
-it('a readonly proxy passes reads, and refuses writes on the same connection', async () => {
+it('forwards a read and rejects a write on the same connection in readonly mode', async () => {
   const upstream = await named('answer');
   const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
   const client = new Client(url);
@@ -247,7 +247,7 @@ it('a readonly proxy passes reads, and refuses writes on the same connection', a
   expect([refusal.slice(0, 12), upstream.seen.length]).toEqual(['HTTP/1.1 501', 1]);
 });
 
-it('a proxy that closes lets an answer end, and then the connection', async () => {
+it('finishes the current response and then closes the connection on shutdown', async () => {
   let answer: () => void = () => undefined;
   const upstream = await member((response) => {
     answer = () => void response.end('late');

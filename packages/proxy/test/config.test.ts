@@ -7,7 +7,7 @@ import { tempDir } from './support/world.js';
 
 const cluster = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
 
-it('reads flags before variables, and is a read-write proxy by default', () => {
+it('prefers flags to variables, and defaults to read-write mode', () => {
   const environment = {
     ETCD_DISCOVERY: 'http://127.0.0.1:1/token',
     ETCD_PROXY_FAILURE_WAIT: '7',
@@ -47,14 +47,14 @@ it.each([
   [['-initial-cluster', 'n1=n1:2380'], 1, /URL scheme must be http or https/],
   [['-discovry', 'x'], 2, /Did you mean -discovery\?/],
   [[...cluster, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
-])('refuses %j', (words, code, message) => {
+])('rejects %j', (words, code, message) => {
   expect(readProxyConfig([...words, '-data-dir', tempDir()], {})).toMatchObject({
     code,
     stderr: expect.stringMatching(message) as string,
   });
 });
 
-it('needs no cluster when its data directory remembers one', () => {
+it('needs no cluster flags if the data directory has saved peers', () => {
   const dataDir = tempDir();
   mkdirSync(join(dataDir, 'proxy'));
   writeFileSync(join(dataDir, 'proxy/cluster'), '{"PeerURLs":["http://127.0.0.1:1"]}');
@@ -62,7 +62,7 @@ it('needs no cluster when its data directory remembers one', () => {
   expect(readProxyConfig(['-data-dir', dataDir], {}).kind).toBe('config');
 });
 
-it("refuses a member's data directory, where neither could start afterwards", () => {
+it("rejects a member's data directory, which neither program could use afterwards", () => {
   const dataDir = tempDir();
   mkdirSync(join(dataDir, 'member'));
 

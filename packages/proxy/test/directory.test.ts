@@ -43,8 +43,8 @@ function remember(text: string): string {
   return dataDir;
 }
 
-describe('the file proxy/cluster', () => {
-  it('is what etcd writes: peer URLs sorted, mode 0600, no newline', async () => {
+describe('the proxy/cluster file', () => {
+  it('is written as etcd writes it: sorted peer URLs, mode 0600, no newline', async () => {
     const one = await peer(() => [
       asMember('http://c', 'http://b:1'),
       asMember('http://d', 'http://a:1'),
@@ -60,7 +60,7 @@ describe('the file proxy/cluster', () => {
   });
 
   it.each(['{"PeerURLs":["PEER"]}', '{"peerURLs":["PEER"]}\n'])(
-    'that holds %s wins over the flags',
+    'takes precedence over the flags when it contains %s',
     async (text) => {
       const known = await peer(() => [asMember('http://remembered')]);
       const flag = await peer(() => [asMember('http://flag')]);
@@ -73,7 +73,7 @@ describe('the file proxy/cluster', () => {
     },
   );
 
-  it('that is empty of peers does not leave the proxy blind', async () => {
+  it('is ignored in favor of the flags when its peer list is empty', async () => {
     const flag = await peer(() => [asMember('http://flag')]);
     const dataDir = remember('{"PeerURLs":[]}');
     const { directory, endpoints } = directoryOf({ dataDir, peerUrls: [flag.url] });
@@ -83,21 +83,24 @@ describe('the file proxy/cluster', () => {
     expect(endpoints.list(0)).toEqual(['http://flag']);
   });
 
-  it.each(['no json', '{}', 'null', '{"PeerURLs":7}'])('that holds %s is an error', (text) => {
-    const act = (): unknown => directoryOf({ dataDir: remember(text) });
+  it.each(['no json', '{}', 'null', '{"PeerURLs":7}'])(
+    'causes an error when it contains %s',
+    (text) => {
+      const act = (): unknown => directoryOf({ dataDir: remember(text) });
 
-    expect(act).toThrow(ProxyError);
-    expect(act).toThrow(expect.objectContaining({ code: 'E_PROXY_DATA' }));
-    expect(act).toThrow('Delete the file');
-  });
+      expect(act).toThrow(ProxyError);
+      expect(act).toThrow(expect.objectContaining({ code: 'E_PROXY_DATA' }));
+      expect(act).toThrow('Delete the file');
+    },
+  );
 
-  it('that is too large is refused', () => {
+  it('is rejected when it is too large', () => {
     const dataDir = remember('{"PeerURLs":["http://a:1"]}'.padEnd(2 ** 20 + 1));
 
     expect(() => directoryOf({ dataDir })).toThrow(/cluster: larger than the limit of 1 MiB/);
   });
 
-  it('that cannot be written at the start is an error, later only a line in the log', async () => {
+  it('causes an error if it is unwritable at startup, but only a log line later', async () => {
     const one = await peer(() => [asMember('http://c', 'http://new:1')]);
     const { directory, endpoints, log, file } = directoryOf({ peerUrls: [one.url] });
     mkdirSync(`${file}.bak`);
@@ -113,8 +116,8 @@ describe('the file proxy/cluster', () => {
   });
 });
 
-describe('a refresh', () => {
-  it('asks peer by peer and takes the first that knows members', async () => {
+describe('refreshing the member list', () => {
+  it('tries the peers in turn, and uses the first non-empty member list', async () => {
     const empty = await peer(() => []);
     const good = await peer(() => [asMember('http://c')]);
     const { directory, endpoints } = directoryOf({
@@ -126,7 +129,7 @@ describe('a refresh', () => {
     expect(endpoints.list(0)).toEqual(['http://c']);
   });
 
-  it('that finds nobody keeps the last members', async () => {
+  it('keeps the last members when no peer responds', async () => {
     const one = await peer(() => [asMember('http://c', one.url)]);
     const { directory, endpoints } = directoryOf({ peerUrls: [one.url] });
     await directory.refresh();
@@ -137,7 +140,7 @@ describe('a refresh', () => {
     expect(endpoints.list(0)).toEqual(['http://c']);
   });
 
-  it('refuses another cluster on the same addresses', async () => {
+  it('rejects a different cluster on the same addresses', async () => {
     let id = 'aa';
     const one = await peer(
       () => [asMember(`http://${id}`, one.url)],
@@ -153,7 +156,7 @@ describe('a refresh', () => {
     expect(log.lines.at(-1)).toMatchObject({ level: 'error', fields: { was: 'aa', is: 'bb' } });
   });
 
-  it('leaves out addresses that lead back to the proxy and those it cannot dial', async () => {
+  it('skips URLs that point back to the proxy or cannot be dialed', async () => {
     const one = await peer(() => [
       asMember('http://self'),
       asMember('https://secure'),
@@ -174,8 +177,8 @@ describe('a refresh', () => {
   });
 });
 
-describe('the times of refreshes', () => {
-  it('are the interval, sooner after a failure, and soonest while nobody is known', async () => {
+describe('refresh scheduling', () => {
+  it('refreshes quickly while no member is known, then at the interval, and early after a failure', async () => {
     let members: unknown[] = [];
     const one = await peer(() => members);
     const { directory, clock } = directoryOf({ peerUrls: [one.url] });
@@ -201,7 +204,7 @@ describe('the times of refreshes', () => {
     expect([quiet, soon]).toEqual([3, 3]);
   });
 
-  it('end with close, also in the middle of one, and nothing is written any more', async () => {
+  it('stops on close(), even during a refresh, and writes nothing afterwards', async () => {
     const frozen = await rawMember((socket) => void socket.resume());
     const { directory, clock, file } = directoryOf({ peerUrls: [frozen.url] });
     const started = directory.start();
@@ -215,7 +218,7 @@ describe('the times of refreshes', () => {
     await until(() => frozen.sockets.size === 0);
   });
 
-  it('survive a peer that answers nonsense', async () => {
+  it('recovers after a peer returns an invalid response', async () => {
     let text = 'nonsense';
     const one = await member((response) => {
       response.setHeader('X-Etcd-Cluster-Id', 'a');

@@ -9,7 +9,7 @@ function endpoints(...urls: string[]): Endpoints {
   return one;
 }
 
-it('gives each its turn, the others behind it', () => {
+it('rotates which endpoint comes first', () => {
   const three = endpoints('a', 'b', 'c');
 
   const turns = [1, 2, 3, 4].map(() => three.available(0).join(''));
@@ -18,7 +18,7 @@ it('gives each its turn, the others behind it', () => {
   expect(turns[3]).toBe(turns[0]);
 });
 
-it('sets a failed one aside for the failure wait, to the millisecond', () => {
+it('skips a failed endpoint for exactly the failure wait', () => {
   const two = endpoints('a', 'b');
 
   two.failed('a', 100);
@@ -27,7 +27,7 @@ it('sets a failed one aside for the failure wait, to the millisecond', () => {
   expect([...two.available(5_100)].sort()).toEqual(['a', 'b']);
 });
 
-it('keeps it aside across a refresh, and knows nothing of strangers', () => {
+it('keeps skipping a failed endpoint after a refresh, and ignores unknown URLs', () => {
   const two = endpoints('a', 'b');
   two.failed('a', 0);
   two.failed('z', 0);
@@ -45,7 +45,7 @@ it('keeps the last good list when a refresh finds nothing', () => {
   expect([two.size, two.list(0)]).toEqual([2, ['a', 'b']]);
 });
 
-it('shows the list without taking a turn', () => {
+it('lists the endpoints without advancing the rotation', () => {
   const two = endpoints('a', 'b');
   const first = two.available(0)[0];
 
@@ -55,7 +55,7 @@ it('shows the list without taking a turn', () => {
   expect(two.available(0)[0]).not.toBe(first);
 });
 
-it('spreads requests evenly while all are well', () => {
+it('spreads requests evenly while all endpoints are healthy', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 7 }), fc.integer({ min: 1, max: 20 }), (size, rounds) => {
       const urls = Array.from({ length: size }, (_, i) => `u${i}`);

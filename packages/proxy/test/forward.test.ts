@@ -5,8 +5,8 @@ import { refusingUrl } from '@corral/kit/testing';
 import { describe, expect, it } from 'vitest';
 import { ask, collect, member, named, open, proxyTo, rawMember, until } from './support/world.js';
 
-describe('a request', () => {
-  it('reaches the member as the client sent it, without what concerns one connection only', async () => {
+describe('forwarding a request', () => {
+  it('passes the request to the member unchanged, except for hop-by-hop headers', async () => {
     const upstream = await member((response) => response.end('ok'));
     const { url } = await proxyTo([upstream.url]);
 
@@ -40,7 +40,7 @@ describe('a request', () => {
     });
   });
 
-  it('with a body of 11 MiB passes, chunked or waiting for 100 Continue', async () => {
+  it('forwards an 11 MiB body, also when it is chunked and expects 100 Continue', async () => {
     const upstream = await member((response, { body }) => response.end(String(body.length)));
     const { url } = await proxyTo([upstream.url]);
     const body = Buffer.alloc(11 * 1024 * 1024, 'x');
@@ -55,7 +55,7 @@ describe('a request', () => {
     expect([plain.text, chunked.text]).toEqual([String(body.length), String(body.length)]);
   });
 
-  it('with a larger body is refused, and the member never sees it', async () => {
+  it('rejects a larger body without contacting the member', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
 
@@ -67,7 +67,7 @@ describe('a request', () => {
     expect([answer.status, upstream.seen.length]).toEqual([413, 0]);
   });
 
-  it('whose client breaks off inside the body is not sent on', async () => {
+  it('does not forward a request whose client disconnects during the body', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
     const { port } = new URL(url);
@@ -81,7 +81,7 @@ describe('a request', () => {
     expect(upstream.seen.map((seen) => seen.method)).toEqual(['GET']);
   });
 
-  it('that has come round to this proxy is refused instead of going round for ever', async () => {
+  it('rejects a request that has looped back to the same proxy', async () => {
     const { url: first, proxy } = await proxyTo([]);
     const seenAt: string[] = [];
     const mirror = await member((response, { headers }) => {
@@ -100,8 +100,8 @@ describe('a request', () => {
   });
 });
 
-describe('an answer', () => {
-  it('comes back with status, repeated headers and body, without hop-by-hop headers', async () => {
+describe('forwarding a response', () => {
+  it('returns the status, repeated headers and body, without hop-by-hop headers', async () => {
     const upstream = await member((response) => {
       response.writeHead(
         412,
@@ -127,7 +127,7 @@ describe('an answer', () => {
     expect(pairs).not.toContain('X-Hop');
   });
 
-  it('of 500 or 503 is the member’s word and is not asked for elsewhere', async () => {
+  it('passes on a 503 from the member without retrying', async () => {
     const upstream = await member((response) => response.writeHead(503).end('{"message":"x"}'));
     const { url } = await proxyTo([upstream.url, upstream.url]);
 
@@ -136,7 +136,7 @@ describe('an answer', () => {
     expect([answer.status, answer.text, upstream.seen.length]).toEqual([503, '{"message":"x"}', 1]);
   });
 
-  it('streams: head at once, then each event as it comes', async () => {
+  it('streams the head immediately, then each event as it arrives', async () => {
     let send: (text: string) => void = () => undefined;
     const upstream = await member((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
@@ -158,7 +158,7 @@ describe('an answer', () => {
     expect([response.headers['x-etcd-index'], received]).toEqual(['7', ['one', 'two']]);
   });
 
-  it('of a polite shutdown is an empty body that ends', async () => {
+  it('passes on the empty body with which a member ends a watch on graceful shutdown', async () => {
     const upstream = await member((response) => {
       response.writeHead(200, { 'X-Etcd-Index': '7' });
       response.flushHeaders();
@@ -171,7 +171,7 @@ describe('an answer', () => {
     expect([answer.status, answer.text]).toEqual([200, '']);
   });
 
-  it('that breaks off breaks off for the client, too', async () => {
+  it('aborts the response when the member aborts it', async () => {
     const upstream = await member((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
@@ -184,7 +184,7 @@ describe('an answer', () => {
     await expect(collect(response)).rejects.toThrow('aborted');
   });
 
-  it('larger than all buffers arrives whole at a slow reader', async () => {
+  it('delivers a response larger than all buffers to a slow reader', async () => {
     const big = Buffer.alloc(8 * 1024 * 1024, 'y');
     const upstream = await member((response) => response.end(big));
     const { url } = await proxyTo([upstream.url]);
@@ -199,7 +199,7 @@ describe('an answer', () => {
     expect(bytes).toBe(big.length);
   });
 
-  it('that HTTP does not allow does not end the proxy', async () => {
+  it('returns 502 for an invalid status code, and keeps running', async () => {
     const upstream = await rawMember((socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 099 Odd\r\nContent-Length: 0\r\n\r\n'));
     });
@@ -211,7 +211,7 @@ describe('an answer', () => {
     expect([odd.status, local.status]).toEqual([502, 200]);
   });
 
-  it('that switches protocols is no answer', async () => {
+  it('returns 502 when the member switches protocols', async () => {
     const upstream = await rawMember((socket) => {
       socket.once('data', () => {
         socket.write(
@@ -225,8 +225,8 @@ describe('an answer', () => {
   });
 });
 
-describe('a write', () => {
-  it('goes to the next member when one cannot be dialled', async () => {
+describe('write failover', () => {
+  it('tries the next member when a dial fails', async () => {
     const good = await named('good');
     const { url } = await proxyTo([await refusingUrl(), await refusingUrl(), good.url]);
 
@@ -239,7 +239,7 @@ describe('a write', () => {
   });
 
   it.each(['PUT', 'POST', 'DELETE'])(
-    'by %s that a member may have read is never sent to another',
+    'never retries a %s that a member may have received',
     async (method) => {
       const drops = async (): ReturnType<typeof member> =>
         member((response) => response.socket?.destroy());
@@ -258,7 +258,7 @@ describe('a write', () => {
     },
   );
 
-  it('is not repeated either on a kept connection that the member has closed', async () => {
+  it('does not retry when the member closes a reused connection', async () => {
     let calls = 0;
     const upstream = await member((response) => {
       calls += 1;
@@ -274,11 +274,11 @@ describe('a write', () => {
   });
 });
 
-describe('a read', () => {
+describe('read failover', () => {
   it.each([
     ['GET', '/a'],
     ['POST', '/v3/kv/range'],
-  ])('by %s %s goes on to the next member when one drops it', async (method, path) => {
+  ])('retries %s %s on the next member when a connection is reset', async (method, path) => {
     const bad = await member((response) => response.socket?.resetAndDestroy());
     const good = await named('good');
     const { url } = await proxyTo([bad.url, bad.url.replace('127.0.0.1', 'localhost'), good.url]);
@@ -289,7 +289,7 @@ describe('a read', () => {
     expect(answers).toEqual(['good', 'good', 'good']);
   });
 
-  it('survives that its only member had closed the kept connection, which blames nobody', async () => {
+  it('retries on a new connection when a reused one closes, without marking the member failed', async () => {
     let calls = 0;
     const upstream = await member((response) => {
       calls += 1;
@@ -304,7 +304,7 @@ describe('a read', () => {
     expect([answer.text, proxy.endpoints()]).toEqual(['ok', [upstream.url]]);
   });
 
-  it('that all members drop is 502 with their number', async () => {
+  it('returns 502 with the number of members tried when all of them fail', async () => {
     const { url } = await proxyTo([await refusingUrl(), await refusingUrl()]);
 
     const answer = await ask(url, '/a');
@@ -320,8 +320,8 @@ describe('a read', () => {
   });
 });
 
-describe('connections', () => {
-  it('to a member are kept and used again', async () => {
+describe('member connections', () => {
+  it('reuses one connection for consecutive requests', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
 
@@ -331,7 +331,7 @@ describe('connections', () => {
   });
 
   it.each(['before', 'after'])(
-    'of a client that leaves %s the head of the answer free the member’s, and nothing is marked',
+    'closes the connection without marking the member failed if the client disconnects %s the response head',
     async (when) => {
       const upstream = await member((response) => {
         if (when === 'after') response.flushHeaders();

@@ -29,7 +29,7 @@ async function reached(url: string, method = 'PUT', path = '/v2/keys/a'): Promis
   return [...names].sort().join();
 }
 
-it('probes a member once, again after its restart, and passes it over until it serves', async () => {
+it('probes a member once, probes it again after a restart, and skips it until it is serving', async () => {
   const [a, b] = [await store('a', true), await store('b', true)];
   const { url } = await proxyTo([a.url, b.url]);
   expect(await reached(url)).toBe('a,b');
@@ -44,18 +44,21 @@ it('probes a member once, again after its restart, and passes it over until it s
   expect([a.state.probes, b.state.probes]).toEqual([1, 1]);
 });
 
-it.each([false, 'silent'] as const)('joins no gRPC client with one that is %s', async (serves) => {
-  const [a, b] = [await store('<a>', serves), await store('<b>', true)];
-  const { url } = await proxyTo([a.url, b.url]);
+it.each([false, 'silent'] as const)(
+  'does not tunnel gRPC clients to a member whose probe result is %s',
+  async (serves) => {
+    const [a, b] = [await store('<a>', serves), await store('<b>', true)];
+    const { url } = await proxyTo([a.url, b.url]);
 
-  for (let i = 0; i < 2; i += 1) {
-    const client = new Client(url);
-    client.socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-    expect(await client.heard('>')).toContain('<b>');
-  }
-});
+    for (let i = 0; i < 2; i += 1) {
+      const client = new Client(url);
+      client.socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+      expect(await client.heard('>')).toContain('<b>');
+    }
+  },
+);
 
-it('lets a request wait at such a member when there is no other', async () => {
+it('forwards to a member that is not serving yet if there is no other', async () => {
   const { url } = await proxyTo([(await store('a', false)).url]);
 
   expect(await reached(url)).toBe('a');

@@ -19,8 +19,8 @@ import {
   until,
 } from './support/world.js';
 
-describe('more clients than there is room for', () => {
-  it('who has waited longest without a request goes; a watch stays, and others are served', async () => {
+describe('client limit', () => {
+  it('evicts the oldest idle connections, keeps a watch open, and serves new requests', async () => {
     const upstream = await member((response, { url }) => {
       if (url.includes('wait=true')) response.flushHeaders();
       else response.end('a');
@@ -46,8 +46,8 @@ describe('more clients than there is room for', () => {
   });
 });
 
-describe('local resources', () => {
-  it('tell the endpoints, as text with a newline', async () => {
+describe('local paths', () => {
+  it('lists the endpoints as plain text with a trailing newline', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
 
@@ -61,7 +61,7 @@ describe('local resources', () => {
     expect(upstream.seen).toEqual([]);
   });
 
-  it('are only read', async () => {
+  it('rejects a PUT to the endpoint list with 405', async () => {
     const { url } = await proxyTo([]);
 
     const answer = await ask(url, '/v2/config/local/proxy', { method: 'PUT', body: 'x' });
@@ -73,7 +73,7 @@ describe('local resources', () => {
     ]);
   });
 
-  it('count requests by method', async () => {
+  it('counts requests by method in /metrics', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
     await ask(url, '/a');
@@ -88,7 +88,7 @@ describe('local resources', () => {
     expect(text).toMatch(/^process_open_fds \d+$/m);
   });
 
-  it('count what could not be forwarded, and why', async () => {
+  it('counts dropped requests by reason in /metrics', async () => {
     const { url } = await proxyTo([await refusingUrl()]);
     await ask(url, '/a');
     await ask(url, '/a');
@@ -104,8 +104,8 @@ describe('local resources', () => {
   });
 });
 
-describe('a time limit of zero', () => {
-  it('is none: a dial takes the time it takes', async () => {
+describe('dial timeout', () => {
+  it('does not time out when the timeout is 0', async () => {
     const upstream = await named('a');
     const clock: Clock = {
       ...systemClock,
@@ -124,9 +124,9 @@ describe('a time limit of zero', () => {
   });
 });
 
-describe('a readonly proxy', () => {
+describe('readonly mode', () => {
   it.each(['PUT', 'POST', 'DELETE', 'PATCH', 'HEAD', 'OPTIONS'])(
-    'refuses %s on any path, with an empty 501',
+    'rejects %s on any path with an empty 501',
     async (method) => {
       const upstream = await named('a');
       const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
@@ -143,7 +143,7 @@ describe('a readonly proxy', () => {
     },
   );
 
-  it('passes reads, quorum reads and watches', async () => {
+  it('forwards reads, quorum reads and watches', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
 
@@ -153,8 +153,8 @@ describe('a readonly proxy', () => {
   });
 });
 
-describe('members', () => {
-  it('share the requests', async () => {
+describe('member selection', () => {
+  it('distributes requests evenly across members', async () => {
     const members = [await named('a'), await named('b'), await named('c')];
     const { url } = await proxyTo(members.map((one) => one.url));
 
@@ -163,7 +163,7 @@ describe('members', () => {
     expect(members.map((one) => one.seen.length)).toEqual([3, 3, 3]);
   });
 
-  it('that fail are set aside for the failure wait and then come back', async () => {
+  it('skips a failed member for the failure wait, then uses it again', async () => {
     const clock = new ManualClock();
     const [good, bad] = [await named('good'), await named('bad')];
     const { url, proxy } = await proxyTo([good.url, bad.url], { clock });
@@ -182,7 +182,7 @@ describe('members', () => {
     expect(back.seen).toHaveLength(1);
   });
 
-  it('that accept and never answer lose a plain read after 5 s, which the next one gets', async () => {
+  it('fails a read over to the next member after 5 s without a response', async () => {
     const clock = new ManualClock();
     const [frozen, good] = [await member(() => undefined), await named('good')];
     const { url, proxy } = await proxyTo([frozen.url, good.url], { clock });
@@ -203,7 +203,7 @@ describe('members', () => {
     ['a write', 'PUT', '/v2/keys/a'],
     ['a quorum read', 'GET', '/v2/keys/a?quorum=true&wait=true'],
   ])(
-    'that never answer %s are left after 10 s, longer than a member itself tries',
+    "gives up on %s after 10 s without a response, which exceeds the member's own timeout",
     async (_what, method, path) => {
       const clock = new ManualClock();
       const frozen = await member(() => undefined);
@@ -220,7 +220,7 @@ describe('members', () => {
     },
   );
 
-  it('may hold a watch for ever', async () => {
+  it('lets a member hold a watch indefinitely', async () => {
     const clock = new ManualClock();
     let answer = (): void => undefined;
     const holding = await member((response) => {
@@ -236,7 +236,7 @@ describe('members', () => {
     expect((await asked).text).toBe('event');
   });
 
-  it('that join are known soon after another has failed', async () => {
+  it('discovers a new member soon after another one fails', async () => {
     const [first, second] = [await named('first'), await named('second')];
     const list = [first.url];
     const directory = await peer(() => list.map((one) => asMember(one, directory.url)));
@@ -250,7 +250,7 @@ describe('members', () => {
     expect((await ask(url, '/x')).text).toBe('second');
   });
 
-  it('that advertise the proxy’s own address are not asked, under whatever name of it', async () => {
+  it("skips members that advertise the proxy's own address, under any name", async () => {
     const free = await refusingUrl();
     const { port } = new URL(free);
     const good = await named('good');
@@ -261,7 +261,7 @@ describe('members', () => {
     expect(proxy.endpoints()).toEqual([good.url]);
   });
 
-  it('that advertise any address of this machine are the proxy itself when it listens on all', async () => {
+  it('skips every local address on its own port when it listens on all addresses', async () => {
     const { port } = new URL(await refusingUrl());
     const good = await named('good');
     const own = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
@@ -276,8 +276,8 @@ describe('members', () => {
   });
 });
 
-describe('time limits', () => {
-  it('for reading break off an answer that falls silent', async () => {
+describe('read and write timeouts', () => {
+  it('aborts a response that stalls for the read timeout', async () => {
     const silent = await member((response) => {
       response.writeHead(200, { 'Content-Length': '100' });
       response.write('half');
@@ -293,7 +293,7 @@ describe('time limits', () => {
     await until(() => silent.sockets.size === 0);
   });
 
-  it('for writing leave a member that stops reading, and the write is unknown', async () => {
+  it('reports an unknown outcome when a member stops reading a write', async () => {
     const stuck = await rawMember((socket) => void socket.pause());
     const { url } = await proxyTo([stuck.url], { writeTimeoutMs: 300 });
 
@@ -308,7 +308,7 @@ describe('time limits', () => {
     ]);
   });
 
-  it('none for reading is the default: silence is not the end', async () => {
+  it('does not time out a stalled response by default', async () => {
     const answers: (() => void)[] = [];
     const slow = await member((response) => {
       response.writeHead(200);
@@ -329,8 +329,8 @@ describe('time limits', () => {
   });
 });
 
-describe('life', () => {
-  it('begins without members: 503 until one is found', async () => {
+describe('lifecycle', () => {
+  it('starts without members, and returns 503 until it finds one', async () => {
     const { port } = new URL(await refusingUrl());
     const upstream = await named('here');
     const { url, proxy } = await proxyWith({ peerUrls: [`http://127.0.0.1:${port}`] });
@@ -349,7 +349,7 @@ describe('life', () => {
     expect((await ask(url, '/a')).text).toBe('here');
   });
 
-  it('does not begin where another listens, and leaves nothing open then', async () => {
+  it('fails to start if a port is in use, and closes its other listeners', async () => {
     const other = await named('other');
     const free = await refusingUrl();
 
@@ -363,7 +363,7 @@ describe('life', () => {
     await expect(ask(free, '/')).rejects.toThrow('ECONNREFUSED');
   });
 
-  it('ends with the requests that are on their way, and then ends long polls', async () => {
+  it('finishes requests in flight on close(), then aborts long polls', async () => {
     let answer = (): void => undefined;
     const upstream = await member((response, { url }) => {
       if (url === '/slow') answer = () => void response.end('done');
@@ -388,7 +388,7 @@ describe('life', () => {
 });
 
 describe('members without the v2 API', () => {
-  it('are named in the log, once', async () => {
+  it('logs such a member only once', async () => {
     const upstream = await member((response, { url }) => {
       if (url === '/version') response.end('{"etcdserver":"3.4.23"}');
       else response.writeHead(404, { 'Content-Length': 19 }).end('404 page not found\n');

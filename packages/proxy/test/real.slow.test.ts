@@ -13,7 +13,8 @@ import { ask, open } from './support/world.js';
 const [realEtcd, realEtcdctl] = ['/usr/bin/etcd', '/usr/bin/etcdctl'];
 const ourEtcd = join(import.meta.dirname, '../../../node_modules/.bin/etcd2');
 const missing = [realEtcd, realEtcdctl].filter((program) => !existsSync(program));
-if (missing.length > 0) console.log(`proxy: no ${missing.join(', ')} here, not tried together`);
+if (missing.length > 0)
+  console.log(`proxy: no ${missing.join(', ')}, so the tests against a real etcd are skipped`);
 
 type Running = { readonly url: string; stop(): Promise<void> };
 
@@ -52,7 +53,7 @@ function etcdctl(url: string, ...words: string[]): Promise<{ code: number; stdou
   });
 }
 
-describe.runIf(missing.length === 0)('in front of a real etcd', () => {
+describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
   const running: Running[] = [];
   let peerUrl = '';
   let direct = '';
@@ -80,7 +81,7 @@ describe.runIf(missing.length === 0)('in front of a real etcd', () => {
     rmSync(dataDir.path, { recursive: true, force: true });
   });
 
-  it('readwrite serves etcdctl, streams watches and hands its directory over to etcd', async () => {
+  it("serves etcdctl, streams watches, and writes a data directory that etcd's proxy can use", async () => {
     const dir = join(dataDir.path, 'rw');
     const ours = await proxy(ourEtcd, 'on', dir);
 
@@ -103,7 +104,7 @@ describe.runIf(missing.length === 0)('in front of a real etcd', () => {
     expect(remembered).toBe(`{"PeerURLs":["${peerUrl}"]}`);
   });
 
-  it('readonly reads and refuses, as etcd’s own readonly proxy does', async () => {
+  it("serves reads and rejects writes in readonly mode, like etcd's proxy", async () => {
     const ours = await proxy(ourEtcd, 'readonly', join(dataDir.path, 'ro'));
     const theirs = await proxy(realEtcd, 'readonly', join(dataDir.path, 'ro-real'));
     await etcdctl(direct, 'set', '/r', '1');

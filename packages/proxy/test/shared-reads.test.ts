@@ -54,8 +54,8 @@ const piecewise = (act: (paths: readonly string[], socket: Socket) => void) =>
     );
   });
 
-describe('reads that come at once', () => {
-  it('leave together, get their own answers, and do not suffer from a client that leaves', async () => {
+describe('pipelined reads', () => {
+  it('sends reads together, and routes each response correctly even if a client disconnects', async () => {
     const pieces: (() => void)[] = [];
     const member = await piecewise((paths, socket) => {
       pieces.push(() => void socket.write(paths.map((path) => answerTo(path)).join('')));
@@ -73,27 +73,30 @@ describe('reads that come at once', () => {
   });
 
   it.each([
-    ['closes with an answer', answerTo('a', 'Connection: close\r\n'), true],
-    ['ends an answer with its connection', 'HTTP/1.1 200 OK\r\n\r\na', true],
-    ['takes long for an answer', answerTo('abc').slice(0, -2), false],
-  ])('are asked anew without blame when a member %s', async (_, first, isEnd) => {
-    const member = await piecewise((paths, socket) => {
-      socket.write(paths.length === 1 ? answerTo(paths[0] ?? '') : first);
-      if (paths.length > 1 && isEnd) socket.end();
-    });
+    ['responds with Connection: close', answerTo('a', 'Connection: close\r\n'), true],
+    ['ends a response by closing the connection', 'HTTP/1.1 200 OK\r\n\r\na', true],
+    ['stalls during a response', answerTo('abc').slice(0, -2), false],
+  ])(
+    'retries the remaining reads without marking the member failed when it %s',
+    async (_, first, isEnd) => {
+      const member = await piecewise((paths, socket) => {
+        socket.write(paths.length === 1 ? answerTo(paths[0] ?? '') : first);
+        if (paths.length > 1 && isEnd) socket.end();
+      });
 
-    const { texts, available } = ask(member.url, ['abc', 'b', 'c']);
-    await until(() => !texts.includes(''));
+      const { texts, available } = ask(member.url, ['abc', 'b', 'c']);
+      await until(() => !texts.includes(''));
 
-    expect([texts, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
-  });
+      expect([texts, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
+    },
+  );
 });
 
 it.each([
   ['reads with parameters', 'GET', '?quorum=true', {}],
   ['reads with a password', 'GET', '', { authorization: 'Basic YTpi' }],
   ['writes', 'PUT', '', {}],
-])('%s have a connection each', async (_, method, query, headers) => {
+])('does not pipeline %s', async (_, method, query, headers) => {
   const member = await piecewise(() => undefined);
 
   ask(member.url, [`a${query}`, `b${query}`], method, headers);

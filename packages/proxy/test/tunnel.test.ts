@@ -27,8 +27,8 @@ function begin(url: string): Client {
   return client;
 }
 
-describe('a connection of HTTP/2', () => {
-  it('is joined with a member that can be reached', async () => {
+describe('HTTP/2 tunnel', () => {
+  it('connects the client to a reachable member', async () => {
     const member = await greeter('member');
     const { url, proxy } = await proxyTo([await refusingUrl(), member.url, await refusingUrl()]);
 
@@ -42,7 +42,7 @@ describe('a connection of HTTP/2', () => {
     expect(proxy.endpoints()).toEqual([member.url]);
   });
 
-  it('ends when there is no member, and so does one whose member says nothing', async () => {
+  it('closes the connection if the member stays silent, or if no member is left', async () => {
     const fast: Clock = {
       ...systemClock,
       setTimer: (delayMs, run, more) => systemClock.setTimer(delayMs / 100, run, more),
@@ -62,25 +62,30 @@ describe('a connection of HTTP/2', () => {
   it.each([
     ['closes', (socket: Socket) => void socket.end(), undefined],
     ['resets', (socket: Socket) => void socket.resetAndDestroy(), 'ECONNRESET'],
-  ])('ends as its member %s it, and the next one has another member', async (_, act, code) => {
-    const sockets: Socket[] = [];
-    const members = ['a', 'b'].map((name) => greeter(name, (socket) => void sockets.push(socket)));
-    const { url } = await proxyTo((await Promise.all(members)).map((one) => one.url));
-    const client = begin(url);
-    const errors: (string | undefined)[] = [];
-    client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
-    const first = await client.heard('SM\r\n\r\n');
+  ])(
+    'propagates the end when the member %s the connection, and uses another member next time',
+    async (_, act, code) => {
+      const sockets: Socket[] = [];
+      const members = ['a', 'b'].map((name) =>
+        greeter(name, (socket) => void sockets.push(socket)),
+      );
+      const { url } = await proxyTo((await Promise.all(members)).map((one) => one.url));
+      const client = begin(url);
+      const errors: (string | undefined)[] = [];
+      client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
+      const first = await client.heard('SM\r\n\r\n');
 
-    for (const socket of sockets) act(socket);
-    await until(() => client.isOver);
+      for (const socket of sockets) act(socket);
+      await until(() => client.isOver);
 
-    expect(errors).toEqual(code === undefined ? [] : [code]);
-    expect((await begin(url).heard('SM\r\n\r\n')).slice(0, 3)).toBe(
-      first.includes('a') ? '<b>' : '<a>',
-    );
-  });
+      expect(errors).toEqual(code === undefined ? [] : [code]);
+      expect((await begin(url).heard('SM\r\n\r\n')).slice(0, 3)).toBe(
+        first.includes('a') ? '<b>' : '<a>',
+      );
+    },
+  );
 
-  it('that its client leaves is over for the member', async () => {
+  it('closes the member connection when the client disconnects', async () => {
     const member = await greeter('member');
     const { url, proxy } = await proxyTo([member.url]);
     const client = begin(url);
@@ -92,7 +97,7 @@ describe('a connection of HTTP/2', () => {
     expect(proxy.endpoints()).toEqual([member.url]);
   });
 
-  it('holds little for a client that reads slowly, which gets all in the end', async () => {
+  it('applies backpressure for a slow client, which still receives everything', async () => {
     const mebibytes = 64;
     let written = 0;
     const member = await greeter('member', (socket) => {
@@ -128,7 +133,7 @@ describe('a connection of HTTP/2', () => {
     expect([bytes > mebibytes * 2 ** 20, last]).toEqual([true, 'the end']);
   });
 
-  it('is refused by a readonly proxy, which cannot tell its writes', async () => {
+  it('rejects HTTP/2 in readonly mode, where writes cannot be detected', async () => {
     const member = await greeter('member');
     const { url } = await proxyTo([member.url], { mode: 'readonly' });
 
@@ -137,13 +142,13 @@ describe('a connection of HTTP/2', () => {
   });
 });
 
-describe.runIf(opensslFound)('over TLS', () => {
-  it('it passes, too', async () => {
+describe.runIf(opensslFound)('HTTP/2 tunnel over TLS', () => {
+  it('forwards a request', async () => {
     const { cert, key } = makeAuthority(tempDir()).issue('proxy');
     const names = { certFile: cert, keyFile: key, caFiles: [], clientCertAuth: false };
     const tls = new TlsFiles({ names, roots: () => [], clock: systemClock, logger: silentLogger });
     onTestFinished(() => tls.close());
-    const server = createHttp2((request, response) => response.end(`told ${request.url}`));
+    const server = createHttp2((request, response) => response.end(`served ${request.url}`));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     onTestFinished(() => void server.close());
@@ -157,7 +162,7 @@ describe.runIf(opensslFound)('over TLS', () => {
     let text = '';
     for await (const part of stream) text += part as string;
 
-    expect(text).toBe('told /a');
+    expect(text).toBe('served /a');
   });
 });
 
@@ -166,7 +171,7 @@ it.each([
   ['/v3beta/lock/lock', 0],
   ['/v3alpha/election/campaign', 0],
   ['/v3/kv/put', 1],
-])('a call to %s as JSON has %i limits', async (path, count) => {
+])('forwards the JSON call %s with %i response timeouts', async (path, count) => {
   let limits = 0;
   const clock: Clock = {
     ...systemClock,
@@ -182,7 +187,7 @@ it.each([
   expect([text, limits]).toEqual(['{}', count]);
 });
 
-describe('a WebSocket', () => {
+describe('WebSocket tunnel', () => {
   const ask = (url: string, path: string): Client => {
     const client = new Client(url);
     const more = 'Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\nX-Own: Ä';
@@ -190,7 +195,7 @@ describe('a WebSocket', () => {
     return client;
   };
 
-  it('is asked for as its client did it, and joined with a member', async () => {
+  it('passes the handshake to a member unchanged, then tunnels frames', async () => {
     const member = await greeter('member');
     const { url } = await proxyTo([await refusingUrl(), member.url]);
     const client = ask(url, '/v3/watch');
@@ -205,7 +210,7 @@ describe('a WebSocket', () => {
     await until(() => member.sockets.size === 0);
   });
 
-  it('is not for other paths, nor for a readonly proxy', async () => {
+  it('ignores the upgrade on other paths, and rejects it in readonly mode', async () => {
     const member = await named('plain');
     const { url } = await proxyTo([member.url]);
     const readonly = await proxyTo([member.url], { mode: 'readonly' });

@@ -16,10 +16,10 @@ import {
   settledLeader,
 } from './support/bench.js';
 
-describe('quick failover', () => {
+describe('fast failover', () => {
   const random = { next: () => 0.5 };
 
-  it('evidence that the leader is gone wakes the followers one after the other', () => {
+  it("staggers the followers' wake-ups by rank when the leader is lost", () => {
     const delays = ['a', 'b', 'd'].map((id) => {
       const bench = new Bench({
         voters: ['a', 'b', 'c', 'd'],
@@ -34,7 +34,7 @@ describe('quick failover', () => {
     expect(delays).toEqual([1, 16, 31]);
   });
 
-  it('the wake starts a pre-vote; a stale one, or one after a leader came, does not', () => {
+  it('starts a pre-vote on wake-up, unless the token is stale or a leader has appeared', () => {
     const bench = new Bench({ term: 1, config: { preVote: true } });
     bench.step(heartbeat('b', 1));
     bench.core.leaderLost('b');
@@ -55,7 +55,7 @@ describe('quick failover', () => {
     ]);
   });
 
-  it('evidence lifts the own lease and nobody else is believed', () => {
+  it('ends the lease only when the current leader is reported lost', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
     const before = bench.step(askVote('c', 2, [0, 0]));
@@ -69,7 +69,7 @@ describe('quick failover', () => {
     expect(after).toMatchObject([{ granted: true, term: 2 }]);
   });
 
-  it('a quick round that came to nothing is tried a bounded number of times', () => {
+  it('limits the number of fast election attempts', () => {
     const bench = new Bench({ term: 1, config: { preVote: true, quickAttempts: 3 } });
     bench.step(heartbeat('b', 1));
     bench.core.leaderLost('b');
@@ -83,7 +83,7 @@ describe('quick failover', () => {
     expect(rounds).toBe(3);
   });
 
-  it('is off without attempts: evidence and links that come back change nothing', () => {
+  it('ignores a lost leader and restored connections when quickAttempts is 0', () => {
     const bench = new Bench({ term: 1, config: { preVote: true, quickAttempts: 0 } });
     bench.step(heartbeat('b', 1));
 
@@ -98,13 +98,13 @@ describe('quick failover', () => {
     expect(bench.take().wake).toBeUndefined();
   });
 
-  it('two who ask for votes in the same term try again soon: the third is gone', () => {
+  it("retries a split vote without waiting for the lost leader's vote", () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
     bench.core.leaderLost('b');
     const wakeUp = (): void => {
       const { wake } = bench.take();
-      if (wake === undefined) throw new Error('nothing is to be done later');
+      if (wake === undefined) throw new Error('no wake-up was requested');
       bench.core.wake(wake.token);
     };
 
@@ -117,7 +117,7 @@ describe('quick failover', () => {
     expect([before, bench.core.term]).toEqual([['candidate', 2], 3]);
   });
 
-  it('of two voters the one that was lost may be back, and then its vote counts', () => {
+  it('counts the vote of the lost leader if it comes back in a two-voter cluster', () => {
     const bench = new Bench({ term: 1, voters: ['a', 'b'], config: { preVote: true } });
     bench.step(heartbeat('b', 1));
     bench.core.leaderLost('b');
@@ -130,7 +130,7 @@ describe('quick failover', () => {
     expect(bench.core.role).toBe('leader');
   });
 
-  it('false evidence is forgotten with the next heartbeat', () => {
+  it('recovers from a false report of a lost leader on the next heartbeat', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
     bench.core.leaderLost('b');
@@ -141,10 +141,10 @@ describe('quick failover', () => {
   });
 });
 
-describe('bounds', () => {
+describe('flow control', () => {
   const big = new Uint8Array(100);
 
-  it('messages on the way to one follower stay within the window', () => {
+  it('limits the messages in flight to a follower', () => {
     const bench = settledLeader({ config: { maxInflightMessages: 3, maxAppendBytes: 1 } });
     for (let i = 0; i < 10; i += 1) bench.core.propose(big);
 
@@ -155,7 +155,7 @@ describe('bounds', () => {
     expect(more.map(({ prevIndex }) => prevIndex)).toEqual([4, 5]);
   });
 
-  it('bytes on the way to one follower stay within the window', () => {
+  it('limits the bytes in flight to a follower', () => {
     const bench = settledLeader({ config: { maxInflightBytes: 250, maxAppendBytes: 1 } });
     for (let i = 0; i < 10; i += 1) bench.core.propose(big);
 
@@ -164,7 +164,7 @@ describe('bounds', () => {
     expect(sent.length).toBe(3);
   });
 
-  it('one message carries no more than its limit, but at least one entry', () => {
+  it('limits the size of an append, but always sends at least one entry', () => {
     const bench = settledLeader({ config: { maxAppendBytes: 250 } });
     for (let i = 0; i < 4; i += 1) bench.core.propose(big);
     bench.core.propose(new Uint8Array(999));
@@ -174,7 +174,7 @@ describe('bounds', () => {
     expect(sent.map(({ entries }) => entries.length)).toEqual([2, 2, 1]);
   });
 
-  it('a follower that answers heartbeats gets another probe, a dead one nothing', () => {
+  it('probes a follower again only after it replies to a heartbeat', () => {
     const bench = new Bench();
     bench.lead('b');
     bench.core.propose(big);
@@ -188,7 +188,7 @@ describe('bounds', () => {
     expect([silent, toC()]).toEqual([0, 1]);
   });
 
-  it('proposals above the limit of uncommitted bytes are refused until some commit', () => {
+  it('rejects proposals over the uncommitted bytes limit until some entries commit', () => {
     const bench = new Bench({ config: { maxUncommittedBytes: 300 } });
     bench.lead('b');
     const answers = [1, 2, 3].map(() => bench.core.propose(big).ok);
@@ -200,13 +200,13 @@ describe('bounds', () => {
     expect(bench.core.propose(big).ok).toBe(true);
   });
 
-  it('one proposal always goes, however large', () => {
+  it('accepts a single proposal that exceeds the limit', () => {
     const bench = settledLeader({ config: { maxUncommittedBytes: 10 } });
 
     expect(bench.core.propose(big).ok).toBe(true);
   });
 
-  it('inherited entries count as uncommitted, too', () => {
+  it('counts entries from an earlier leader as uncommitted', () => {
     const bench = new Bench({ term: 1, config: { maxUncommittedBytes: 300 } });
     bench.step({ ...append('b', 1, [0, 0], []), entries: [entry(1, 1, big), entry(2, 1, big)] });
     bench.tick(20);
@@ -217,7 +217,7 @@ describe('bounds', () => {
     expect(answer).toMatchObject({ ok: false, reason: 'too-much-uncommitted', leader: 'a' });
   });
 
-  it('one Ready applies no more than its limit; the next one goes on', () => {
+  it('splits committed entries across Readys to respect maxCommittedBytes', () => {
     const bench = new Bench({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes: 33 } });
 
     const counts = [bench.take(), bench.take()].map(({ committed }) => committed.length);
@@ -226,8 +226,8 @@ describe('bounds', () => {
   });
 });
 
-describe('a disk that is late', () => {
-  it('a single voter leads when its vote is durable, and not before', () => {
+describe('delayed disk writes', () => {
+  it('makes a single voter leader only once its vote is durable', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.core.campaign();
     const ready = bench.take();
@@ -238,7 +238,7 @@ describe('a disk that is late', () => {
     expect([before, bench.core.role]).toEqual(['candidate', 'leader']);
   });
 
-  it('a single voter that waits for its disk starts no further term', () => {
+  it('does not start another term while a single voter waits for its disk', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.core.campaign();
     const ready = bench.take();
@@ -249,7 +249,7 @@ describe('a disk that is late', () => {
     expect([bench.core.term, bench.core.role]).toEqual([1, 'leader']);
   });
 
-  it('the save of an older vote makes nobody leader of a newer term', () => {
+  it('does not elect a single voter when only its vote from an older term is saved', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.core.campaign();
     const first = bench.take();
@@ -266,7 +266,7 @@ describe('a disk that is late', () => {
 
   // Entry 1 of term 1 is still being written when term 2 overwrites it and term 3 restores it. When
   // the first write completes, the disk is about to hold the entry of term 2.
-  it('a save says nothing about an entry that was replaced and came back', () => {
+  it('does not mark an entry stable if it was overwritten and restored during the save', () => {
     const bench = new Bench({ term: 1 });
     const first = bench.stepUnsaved(append('b', 1, [0, 0], [1]));
     bench.stepUnsaved(append('c', 2, [0, 0], [2]));
@@ -281,7 +281,7 @@ describe('a disk that is late', () => {
     expect([bench.core.status().stableIndex, bench.applied]).toEqual([2, [1]]);
   });
 
-  it('a save says nothing about what replaced its entries and was not handed out yet', () => {
+  it('does not mark a replacement entry stable before a Ready has returned it', () => {
     const bench = new Bench({ term: 1 });
     const first = bench.stepUnsaved(append('b', 1, [0, 0], [1, 1]));
     bench.core.step(append('c', 2, [1, 1], [2]));
@@ -291,7 +291,7 @@ describe('a disk that is late', () => {
     expect(bench.core.status().stableIndex).toBe(1);
   });
 
-  it('a Ready with nothing to save waits for those before it', () => {
+  it('holds back the replies of a Ready with nothing to save until earlier Readys are saved', () => {
     const bench = new Bench({ term: 1 });
     bench.stepUnsaved(append('b', 1, [0, 0], [1]));
 
@@ -305,7 +305,7 @@ describe('a disk that is late', () => {
   });
 });
 
-describe('what is refused', () => {
+describe('input validation', () => {
   const config: RaftConfig = { ...defaultConfig, id: 'a', random: { next: () => 0 } };
   const start = { hardState: { term: 1, vote: undefined, commit: 0 }, snapshot: undefined };
 
@@ -321,14 +321,14 @@ describe('what is refused', () => {
     [{ maxAppendBytes: 0 }, /maxAppendBytes must be at least 1, not 0/],
     [{ maxInflightBytes: 0 }, /maxInflightBytes must be at least 1, not 0/],
     [{ maxCommittedBytes: 0 }, /maxCommittedBytes must be at least 1, not 0/],
-  ])('settings %j', (wrong, message) => {
+  ])('rejects the config %j', (wrong, message) => {
     const validate = () => validateConfig({ ...config, ...wrong });
 
     expect(validate).toThrow(message);
     expect(validate).toThrow(expect.objectContaining({ code: 'E_RAFT_CONFIG' }) as RaftError);
   });
 
-  it('no setting that is as small as it may be', () => {
+  it('accepts the minimum value of every limit', () => {
     const { id, random } = config;
     const bytes = { maxAppendBytes: 1, maxInflightBytes: 1, maxUncommittedBytes: 1 };
     const least = { ...bytes, maxCommittedBytes: 1, maxInflightMessages: 1, heartbeatTicks: 1 };
@@ -340,9 +340,9 @@ describe('what is refused', () => {
 
   it.each([
     ['a gap', { ...start, entries: [entry(1, 1), entry(3, 1)] }],
-    ['a missing beginning', { ...start, entries: [entry(2, 1)] }],
+    ['missing first entries', { ...start, entries: [entry(2, 1)] }],
     ['a commit index beyond the end', { ...start, hardState: { ...start.hardState, commit: 1 } }],
-  ])('a disk with %s', (_, recovered) => {
+  ])('rejects a recovered log with %s', (_, recovered) => {
     const load = () => new RaftNode(config, { entries: [], ...recovered });
 
     expect(load).toThrow(
@@ -353,24 +353,24 @@ describe('what is refused', () => {
   const whole = append('b', 2, [0, 0], [1, 2]);
   const voters = ['a'];
   it.each<[string, Message]>([
-    ['for somebody else', { ...whole, to: 'c' }],
+    ['addressed to another member', { ...whole, to: 'c' }],
     ['from this member itself', { ...whole, from: 'a' }],
-    ['of term 0', { ...whole, term: 0 }],
-    ['of a term that is no number', { ...whole, term: NaN }],
+    ['with term 0', { ...whole, term: 0 }],
+    ['with a NaN term', { ...whole, term: NaN }],
     ['with a gap', { ...whole, entries: [entry(2, 2)] }],
-    ['with falling terms', { ...whole, entries: [entry(1, 2), entry(2, 1)] }],
+    ['with decreasing entry terms', { ...whole, entries: [entry(1, 2), entry(2, 1)] }],
     ['with an entry of a later term', { ...whole, entries: [entry(1, 3)] }],
-    ['with an entry of no term', { ...whole, entries: [entry(1, 0)] }],
-    ['after an entry of a later term', append('b', 2, [1, 3], [])],
+    ['with an entry of term 0', { ...whole, entries: [entry(1, 0)] }],
+    ['whose prevTerm exceeds its term', append('b', 2, [1, 3], [])],
     ['with a negative commit', { ...whole, commit: -1 }],
-    ['with half an index', { ...accept('b', 2, 1.5) }],
-    ['with a round that is no number', heartbeat('b', 2, 0, NaN)],
-    ['with an empty membership', snapshot({ index: 1, term: 1, voters: [] })],
-    ['with a snapshot of the future', snapshot({ index: 1, term: 3, voters })],
-    ['with a snapshot of nothing', snapshot({ index: 0, term: 1, voters })],
-    ['of a kind that nobody knows', { ...whole, kind: 'gossip' } as unknown as Message],
-    ['with a last index that is no number', askVote('b', 2, [NaN, 1])],
-  ])('a message %s is dropped and counted', (_, message) => {
+    ['with a fractional index', { ...accept('b', 2, 1.5) }],
+    ['with a NaN read round', heartbeat('b', 2, 0, NaN)],
+    ['with a snapshot that has no voters', snapshot({ index: 1, term: 1, voters: [] })],
+    ['with a snapshot from a later term', snapshot({ index: 1, term: 3, voters })],
+    ['with a snapshot at index 0', snapshot({ index: 0, term: 1, voters })],
+    ['of an unknown kind', { ...whole, kind: 'gossip' } as unknown as Message],
+    ['with a NaN last index', askVote('b', 2, [NaN, 1])],
+  ])('drops and counts a message %s', (_, message) => {
     const bench = new Bench({ term: 1 });
 
     const sent = bench.step(message);

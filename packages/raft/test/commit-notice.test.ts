@@ -30,8 +30,8 @@ function wake(bench: Bench, token: number | undefined): readonly string[] {
   return told(bench.settle());
 }
 
-describe('a commit index that may wait', () => {
-  it('travels with the next entries, and needs no message then', () => {
+describe('delayed commit index', () => {
+  it('is sent with the next append, without a message of its own', () => {
     const bench = leader();
     bench.propose();
 
@@ -47,7 +47,7 @@ describe('a commit index that may wait', () => {
     expect(woken).toEqual([]);
   });
 
-  it('gets a message of its own when nothing more is written', () => {
+  it('is sent in a heartbeat if no append follows', () => {
     const bench = leader();
     bench.propose();
     bench.acknowledge('b', 2);
@@ -56,7 +56,7 @@ describe('a commit index that may wait', () => {
     expect(wake(bench, wakes(bench)[0])).toEqual(['b 2', 'c 2']);
   });
 
-  it('is told to who holds the entry; who gets it later has a wait of its own', () => {
+  it('is sent to followers that have the entry, and after a new delay to those that get it later', () => {
     const bench = leader();
     bench.propose();
     bench.acknowledge('b', 2);
@@ -68,7 +68,7 @@ describe('a commit index that may wait', () => {
     expect([first, atOnce, second]).toEqual([['b 2'], [], ['c 2']]);
   });
 
-  it('that grows meanwhile puts nothing off', () => {
+  it('keeps its original deadline when more entries commit', () => {
     const bench = leader();
     bench.propose();
     bench.propose();
@@ -79,7 +79,7 @@ describe('a commit index that may wait', () => {
     expect(wake(bench, wakes(bench)[0])).toEqual(['b 3']);
   });
 
-  it('has a wait of its own when the one before has travelled, and old wakes tell nothing', () => {
+  it('waits again if an append carried the previous index, and ignores stale wake-ups', () => {
     const bench = leader();
     bench.propose();
     bench.propose();
@@ -96,7 +96,7 @@ describe('a commit index that may wait', () => {
     expect([wakes(bench).length, bench.core.hasReady()]).toEqual([2, false]);
   });
 
-  it('is told at once to all when the membership changes', () => {
+  it('is sent to all followers immediately for a membership change', () => {
     const bench = leader();
     bench.proposeMembership('update', 'c');
 
@@ -107,7 +107,7 @@ describe('a commit index that may wait', () => {
     expect([atOnce, next]).toEqual([['b 2', 'c 2'], []]);
   });
 
-  it('waits as usual behind a change whose commit is not saved yet', () => {
+  it('is delayed as usual after a membership change whose commit is not saved yet', () => {
     const bench = leader();
     bench.proposeMembership('update', 'c');
     bench.propose();
@@ -120,21 +120,24 @@ describe('a commit index that may wait', () => {
     expect(wake(bench, asked?.token)).toEqual(['b 3']);
   });
 
-  it.each([false, true])('is told at once to who waits for it, also behind a read: %s', (reads) => {
-    const bench = leader();
-    bench.core.propose(new Uint8Array(1), 'c');
-    bench.settle();
-    if (reads) bench.core.requestRead(7, 'c');
-    bench.settle();
+  it.each([false, true])(
+    'is sent immediately to a follower with a waiting proposal (followed by a read: %s)',
+    (reads) => {
+      const bench = leader();
+      bench.core.propose(new Uint8Array(1), 'c');
+      bench.settle();
+      if (reads) bench.core.requestRead(7, 'c');
+      bench.settle();
 
-    const atOnce = told(bench.acknowledge('c', 2));
-    bench.propose();
-    const next = told(bench.acknowledge('c', 3));
+      const atOnce = told(bench.acknowledge('c', 2));
+      bench.propose();
+      const next = told(bench.acknowledge('c', 3));
 
-    expect([atOnce, next]).toEqual([['c 2'], []]);
-  });
+      expect([atOnce, next]).toEqual([['c 2'], []]);
+    },
+  );
 
-  it('is told at once to who waits, though others wait for nothing', () => {
+  it('is sent immediately only to the follower with a waiting client', () => {
     const bench = leader();
     bench.core.propose(new Uint8Array(1), 'c');
     bench.settle();
@@ -142,7 +145,7 @@ describe('a commit index that may wait', () => {
     expect([bench.acknowledge('b', 2), bench.acknowledge('c', 2)].map(told)).toEqual([[], ['c 2']]);
   });
 
-  it('is told at once to who reads as soon as it holds what was committed then, and no later one', () => {
+  it('is sent to a follower with a waiting read once it has the read index, but not for later entries', () => {
     const bench = leader([1, 1, 1]);
     bench.propose();
     bench.propose();
@@ -159,7 +162,7 @@ describe('a commit index that may wait', () => {
   });
 });
 
-describe('while a commit index waits', () => {
+describe('a leader with a delayed commit index', () => {
   /** The commit index is 5, in term 2. Member c has not acknowledged entry 5. */
   function waiting(): Bench {
     const bench = leader([1, 1, 1]);
@@ -168,7 +171,7 @@ describe('while a commit index waits', () => {
     return bench;
   }
 
-  it('a majority confirms reads', () => {
+  it('confirms reads with a majority', () => {
     const bench = waiting();
     bench.core.requestRead(1);
     const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
@@ -178,13 +181,13 @@ describe('while a commit index waits', () => {
     expect(bench.reads).toEqual([{ id: 1, index: 5 }]);
   });
 
-  it('a member that has lost entries is asked where it stands', () => {
+  it('probes a follower that is missing entries', () => {
     const asked = ofKind(waiting().step(heartbeatReply('c', 2, 0)), 'append');
 
     expect(asked).toMatchObject([{ to: 'c', prevIndex: 5, prevTerm: 2, entries: [] }]);
   });
 
-  it('a member that lacks what is gone from the log gets a snapshot of this term', () => {
+  it('sends a snapshot in the current term to a follower that needs compacted entries', () => {
     const bench = waiting();
     bench.core.compact({ index: 5, term: 2, voters: ['a', 'b', 'c'] }, 6);
     bench.proposeMembership('update', 'b');
@@ -196,7 +199,7 @@ describe('while a commit index waits', () => {
     expect(ofKind(sent, 'snapshot')).toMatchObject([{ to: 'c', term: 2, meta: { index: 5 } }]);
   });
 
-  it('nothing follows the removal of the leader', () => {
+  it('rejects proposals after its own removal', () => {
     const bench = waiting();
     bench.proposeMembership('remove', 'a');
 
@@ -204,8 +207,8 @@ describe('while a commit index waits', () => {
   });
 });
 
-describe('a commit index that does not wait', () => {
-  it('is not repeated to who gets it with entries, though a heartbeat came between', () => {
+describe('commit index without a delay', () => {
+  it('is not sent again to a follower that got it with an append, even after a heartbeat', () => {
     const bench = settledLeader();
     bench.propose();
     bench.acknowledge('b', 2);
@@ -217,7 +220,7 @@ describe('a commit index that does not wait', () => {
     expect([beat, after]).toEqual([['b 2', 'c 1'], []]);
   });
 
-  it('is never more than what is committed, also while a change is pending', () => {
+  it('is not overstated in heartbeats while a membership change is pending', () => {
     const bench = settledLeader({ voters: ['a', 'b', 'c', 'd', 'e'] });
     bench.proposeMembership('update', 'b');
     bench.acknowledge('b', 2);
@@ -226,16 +229,19 @@ describe('a commit index that does not wait', () => {
   });
 });
 
-describe('an acknowledgement needs no turn', () => {
-  it.each([0, delayMs])('when it says nothing new, with a delay of %i ms', (commitDelayMs) => {
-    const bench = settledLeader({ config: { commitDelayMs } });
+describe('acknowledgments', () => {
+  it.each([0, delayMs])(
+    'produces no Ready for a duplicate acknowledgment, with a commit delay of %i ms',
+    (commitDelayMs) => {
+      const bench = settledLeader({ config: { commitDelayMs } });
 
-    bench.core.step(accept('c', 1, 1));
+      bench.core.step(accept('c', 1, 1));
 
-    expect(bench.core.hasReady()).toBe(false);
-  });
+      expect(bench.core.hasReady()).toBe(false);
+    },
+  );
 
-  it('when the wait for the next entries has begun', () => {
+  it('produces no Ready if the commit delay has already started', () => {
     const bench = leader();
     bench.propose();
     bench.acknowledge('b', 2);

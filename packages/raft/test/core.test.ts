@@ -18,7 +18,7 @@ function changing({ entries: [first, ...others], ...message }: Append): Message 
   return { ...message, entries: [changed, ...others] };
 }
 
-it('a pre-vote has its whole time, however long this member has waited before', () => {
+it('restarts the election timeout when a pre-vote starts', () => {
   const bench = new Bench({ term: 1, config: { preVote: true, random: { next: () => 0 } } });
   bench.tick(5);
   bench.campaign();
@@ -28,7 +28,7 @@ it('a pre-vote has its whole time, however long this member has waited before', 
   expect(sent.map((messages) => messages.length)).toEqual([0, 2]);
 });
 
-it('an election has its whole time, however long the pre-vote took', () => {
+it('restarts the election timeout when a pre-vote turns into an election', () => {
   const bench = new Bench({ term: 1, config: { preVote: true, random: { next: () => 0 } } });
   bench.campaign();
   bench.tick(9);
@@ -41,7 +41,7 @@ it('an election has its whole time, however long the pre-vote took', () => {
   expect([before, bench.core.role]).toEqual([['candidate', 2], 'preCandidate']);
 });
 
-it('a leader that nobody answers has its whole time, however long its election took', () => {
+it('restarts the CheckQuorum timer when a candidate becomes leader', () => {
   const bench = new Bench({ term: 1, config: { random: { next: () => 0 } } });
   bench.campaign();
   bench.tick(9);
@@ -55,7 +55,7 @@ it('a leader that nobody answers has its whole time, however long its election t
   expect([before, bench.core.role]).toEqual(['leader', 'follower']);
 });
 
-it('a second leadership plans anew when to tell what is committed', () => {
+it('schedules the delayed commit index again after being reelected', () => {
   const bench = settledLeader({ log: [1, 1, 1], config: { commitDelayMs: 2 } });
   // Another member becomes leader before the requested wake-up fires.
   bench.step(changing(append('b', 3, [4, 2], [3])));
@@ -69,7 +69,7 @@ it('a second leadership plans anew when to tell what is committed', () => {
   expect(told.map(({ to, commit }) => `${to} ${commit}`)).toEqual(['b 6', 'c 6']);
 });
 
-it('a new leader knows the change of the members that its log holds', () => {
+it('finds the pending membership change in its log when it becomes leader', () => {
   const bench = new Bench({ term: 1 });
   bench.step(append('b', 1, [0, 0], [1]));
   bench.step(changing(append('b', 1, [1, 1], [1, 1])));
@@ -79,7 +79,7 @@ it('a new leader knows the change of the members that its log holds', () => {
   expect(bench.core.status()).toMatchObject({ role: 'leader', lastIndex: 4, pendingChange: 2 });
 });
 
-it('a removed member hears of no more than is committed, whatever it holds', () => {
+it('sends a removed member the commit index, even if that member has later entries', () => {
   const bench = settledLeader();
   bench.proposeMembership('remove', 'c');
   bench.propose();

@@ -16,7 +16,7 @@ import {
 } from './support/bench.js';
 
 describe('3.10 leadership transfer', () => {
-  it('a target that has everything is asked at once', () => {
+  it('sends timeoutNow immediately to an up-to-date target', () => {
     const bench = settledLeader();
 
     bench.core.transferLeadership('c');
@@ -24,7 +24,7 @@ describe('3.10 leadership transfer', () => {
     expect(bench.settle()).toMatchObject([{ kind: 'timeoutNow', to: 'c', term: 1 }]);
   });
 
-  it('a target that lags is asked when it has caught up; nothing is proposed meanwhile', () => {
+  it('waits for a lagging target to catch up, and rejects proposals meanwhile', () => {
     const bench = settledLeader();
     bench.propose();
 
@@ -37,7 +37,7 @@ describe('3.10 leadership transfer', () => {
     expect(proposed).toMatchObject({ ok: false, reason: 'transferring' });
   });
 
-  it('a transfer is given up after an election time-out', () => {
+  it('abandons the transfer after an election timeout', () => {
     const bench = settledLeader({ config: { checkQuorum: false } });
     bench.core.transferLeadership('c');
 
@@ -48,7 +48,7 @@ describe('3.10 leadership transfer', () => {
     expect([before, bench.core.propose(new Uint8Array(1)).ok]).toEqual([false, true]);
   });
 
-  it('the target asks for votes at once, and voters ignore that they hear a leader', () => {
+  it('makes the target campaign immediately, and voters ignore their lease', () => {
     const bench = new Bench({ term: 1, config: { preVote: true } });
     bench.step(heartbeat('b', 1));
 
@@ -64,7 +64,7 @@ describe('3.10 leadership transfer', () => {
     expect(answer).toMatchObject({ granted: true });
   });
 
-  it('only the leader may ask for it, and only a voter may be asked', () => {
+  it('rejects a transfer that is not from the leader or not to a voter', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
 
@@ -78,7 +78,7 @@ describe('3.10 leadership transfer', () => {
 });
 
 describe('4.1 one membership change at a time', () => {
-  it('none before an entry of the own term is committed', () => {
+  it('rejects a change until an entry of the current term is committed', () => {
     const bench = new Bench({ log: [1] });
     bench.lead('b');
 
@@ -93,16 +93,19 @@ describe('4.1 one membership change at a time', () => {
     ['add', 'd', 'remove', 'b'],
     ['add', 'd', 'add', 'e'],
     ['remove', 'b', 'remove', 'c'],
-  ] as const)('%s %s is on its way: %s %s has to wait', (first, one, second, other) => {
-    const bench = settledLeader();
-    bench.core.proposeMembership(change(first, one));
+  ] as const)(
+    'blocks a second change: %s %s is pending, so %s %s is rejected',
+    (first, one, second, other) => {
+      const bench = settledLeader();
+      bench.core.proposeMembership(change(first, one));
 
-    const answer = bench.core.proposeMembership(change(second, other));
+      const answer = bench.core.proposeMembership(change(second, other));
 
-    expect(answer).toMatchObject({ ok: false, reason: 'change-pending' });
-  });
+      expect(answer).toMatchObject({ ok: false, reason: 'change-pending' });
+    },
+  );
 
-  it('a new leader that inherits a change waits for it, too', () => {
+  it('rejects a change while one from the previous leader is pending', () => {
     const bench = new Bench({ term: 1 });
     const entries = [
       {
@@ -124,7 +127,7 @@ describe('4.1 one membership change at a time', () => {
     expect(answer).toMatchObject({ reason: 'change-pending' });
   });
 
-  it('a voter cannot be added again', () => {
+  it('rejects adding an existing voter', () => {
     const bench = settledLeader();
 
     const answer = bench.core.proposeMembership(change('add', 'b'));
@@ -132,18 +135,21 @@ describe('4.1 one membership change at a time', () => {
     expect(answer).toMatchObject({ reason: 'already-a-voter' });
   });
 
-  it.each(['update', 'remove'] as const)('%s of who does not vote changes no voter', (kind) => {
-    const bench = settledLeader({ voters: ['a'] });
+  it.each(['update', 'remove'] as const)(
+    'leaves the voters unchanged on %s of a non-voter',
+    (kind) => {
+      const bench = settledLeader({ voters: ['a'] });
 
-    const answer = bench.core.proposeMembership(change(kind, 'z'));
-    bench.settle();
+      const answer = bench.core.proposeMembership(change(kind, 'z'));
+      bench.settle();
 
-    expect(answer).toMatchObject({ ok: true });
-    expect([...bench.core.voters]).toEqual(['a']);
-    expect(bench.core.role).toBe('leader');
-  });
+      expect(answer).toMatchObject({ ok: true });
+      expect([...bench.core.voters]).toEqual(['a']);
+      expect(bench.core.role).toBe('leader');
+    },
+  );
 
-  it('the last voter cannot be removed', () => {
+  it('rejects removing the last voter', () => {
     const bench = settledLeader({ voters: ['a'] });
 
     const answer = bench.core.proposeMembership(change('remove', 'a'));
@@ -151,7 +157,7 @@ describe('4.1 one membership change at a time', () => {
     expect(answer).toMatchObject({ reason: 'last-voter' });
   });
 
-  it('a change takes effect when it is committed, and then counts', () => {
+  it('uses the new quorum once the change is committed', () => {
     const bench = settledLeader();
     bench.proposeMembership('add', 'd');
     const before = [...bench.core.voters];
@@ -170,7 +176,7 @@ describe('4.1 one membership change at a time', () => {
     expect([withTwo, bench.core.commit]).toEqual([2, 3]);
   });
 
-  it('a change is applied only when the commit of it is durable', () => {
+  it('applies a change only once its commit is durable', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'c');
 
@@ -183,7 +189,7 @@ describe('4.1 one membership change at a time', () => {
     expect([before, bench.applied]).toEqual([[1], [1, 2]]);
   });
 
-  it('a removed member hears of it only when the commit of it is durable', () => {
+  it('notifies a removed member only once the commit is durable', () => {
     const bench = settledLeader({ voters: ['a', 'b'] });
     bench.proposeMembership('remove', 'b');
 
@@ -194,7 +200,7 @@ describe('4.1 one membership change at a time', () => {
     expect(ready.messagesAfterSave).toMatchObject([farewell]);
   });
 
-  it('a removed member whose acknowledgement comes last hears of its removal, too', () => {
+  it('notifies a removed member that acknowledges its removal after the commit', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'c');
     const early = bench.acknowledge('b', 2);
@@ -207,7 +213,7 @@ describe('4.1 one membership change at a time', () => {
     expect(again).toEqual([]);
   });
 
-  it('entries are saved with the commit index known then', () => {
+  it('saves the current commit index along with entries', () => {
     const bench = new Bench({ term: 1 });
     bench.step(append('b', 1, [0, 0], [1]));
 
@@ -218,7 +224,7 @@ describe('4.1 one membership change at a time', () => {
 });
 
 describe('4.2 removed and joining members', () => {
-  it('4.2.2 a removed leader takes nothing more, tells the others, then steps down', () => {
+  it('makes a removed leader reject proposals, notify the others and step down (4.2.2)', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'a');
 
@@ -234,7 +240,7 @@ describe('4.2 removed and joining members', () => {
     expect([roleBefore, bench.core.role]).toEqual(['leader', 'follower']);
   });
 
-  it('4.2.2 a removed leader that nobody answers goes after an election time-out', () => {
+  it('makes a removed leader step down after an election timeout without replies (4.2.2)', () => {
     const bench = settledLeader({ config: { checkQuorum: false } });
     bench.proposeMembership('remove', 'a');
     bench.acknowledge('b', 2);
@@ -246,7 +252,7 @@ describe('4.2 removed and joining members', () => {
     expect([before, bench.core.role]).toEqual(['leader', 'follower']);
   });
 
-  it('a removed leader does not count itself', () => {
+  it('makes a leader leave the voters and reject requests once its removal is committed', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'a');
     bench.acknowledge('b', 2);
@@ -256,7 +262,7 @@ describe('4.2 removed and joining members', () => {
     expect([...bench.core.voters]).toEqual(['b', 'c']);
   });
 
-  it('4.2.2 a member that believes itself removed still votes, but never asks', () => {
+  it('lets a removed member vote but never campaign (4.2.2)', () => {
     const bench = new Bench({ voters: ['b', 'c'], log: [1], term: 1 });
 
     const [answer] = bench.step(askVote('b', 2, [1, 1]));
@@ -266,7 +272,7 @@ describe('4.2 removed and joining members', () => {
     expect([sent, bench.core.role]).toEqual([[], 'follower']);
   });
 
-  it('4.2.3 who hears a leader ignores those who do not', () => {
+  it('ignores vote requests while hearing from a leader (4.2.3)', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
 
@@ -275,7 +281,7 @@ describe('4.2 removed and joining members', () => {
     expect([sent, bench.core.term]).toEqual([[], 1]);
   });
 
-  it('4.2.3 a leader that hears no majority for an election time-out steps down', () => {
+  it('makes a leader step down after an election timeout without a quorum (4.2.3)', () => {
     const bench = settledLeader();
 
     bench.tick(10);
@@ -285,7 +291,7 @@ describe('4.2 removed and joining members', () => {
     expect([granted, bench.core.role]).toEqual(['leader', 'follower']);
   });
 
-  it('a leader that hears a majority stays', () => {
+  it('keeps a leader that hears from a majority', () => {
     const bench = settledLeader();
 
     for (let i = 0; i < 50; i += 1) {
@@ -304,7 +310,7 @@ describe('6.4 reads', () => {
     return ofKind(bench.settle(), 'heartbeat')[0]?.readRound ?? 0;
   }
 
-  it('a read is answered from the commit index when a majority confirmed the leader', () => {
+  it('returns the commit index once a majority has confirmed the leader', () => {
     const bench = settledLeader();
 
     const round = ask(bench, 42);
@@ -314,7 +320,7 @@ describe('6.4 reads', () => {
     expect([before, bench.reads]).toEqual([[], [{ id: 42, index: 1 }]]);
   });
 
-  it('a reply to a heartbeat that left before the request confirms nothing', () => {
+  it('does not confirm a read with the reply to an earlier heartbeat', () => {
     const bench = settledLeader();
     const old = ask(bench, 1);
 
@@ -324,7 +330,7 @@ describe('6.4 reads', () => {
     expect(bench.reads.map(({ id }) => id)).toEqual([1]);
   });
 
-  it('rounds are never used twice, not even by the same leader of a later term', () => {
+  it('never reuses a round number, even after being reelected', () => {
     const bench = settledLeader();
     const first = ask(bench, 1);
     bench.step(heartbeat('b', 2));
@@ -338,7 +344,7 @@ describe('6.4 reads', () => {
     expect(second).toBeGreaterThan(first);
   });
 
-  it('a new leader answers nothing before an entry of its term is committed', () => {
+  it("postpones reads until an entry of the leader's term is committed", () => {
     const bench = new Bench({ log: [1], commit: 1 });
     bench.lead('b');
 
@@ -352,7 +358,7 @@ describe('6.4 reads', () => {
     expect(bench.reads).toEqual([{ id: 1, index: 2 }]);
   });
 
-  it('reads fail when the leadership ends', () => {
+  it('fails pending reads when leadership is lost', () => {
     const bench = settledLeader();
     ask(bench, 1);
 
@@ -361,7 +367,7 @@ describe('6.4 reads', () => {
     expect(bench.failedReads).toEqual([{ id: 1 }]);
   });
 
-  it('a single voter answers at once', () => {
+  it('confirms a read immediately on a single voter', () => {
     const bench = settledLeader({ voters: ['a'] });
 
     bench.core.requestRead(5);
@@ -370,7 +376,7 @@ describe('6.4 reads', () => {
     expect(bench.reads).toEqual([{ id: 5, index: 1 }]);
   });
 
-  it('a read that is out is answered when the last other voter goes', () => {
+  it('confirms a pending read when the last other voter is removed', () => {
     const bench = settledLeader({ voters: ['a', 'b'] });
     bench.core.proposeMembership(change('remove', 'b'));
     ask(bench, 5);
@@ -384,7 +390,7 @@ describe('6.4 reads', () => {
 describe('9.6 pre-vote', () => {
   const config = { preVote: true };
 
-  it('a member asks whether it could win before it takes a new term', () => {
+  it('requests pre-votes before incrementing the term', () => {
     const bench = new Bench({ term: 3, config });
 
     bench.tickUntil(() => bench.core.role === 'preCandidate');
@@ -397,7 +403,7 @@ describe('9.6 pre-vote', () => {
     expect([bench.core.term, ready.mustSync]).toEqual([3, false]);
   });
 
-  it('a member that is cut off never raises its term', () => {
+  it('never increments the term of an isolated member', () => {
     const bench = new Bench({ term: 3, config });
 
     bench.tick(1_000);
@@ -405,7 +411,7 @@ describe('9.6 pre-vote', () => {
     expect(bench.core.term).toBe(3);
   });
 
-  it('a majority of pre-votes starts the election', () => {
+  it('starts an election after a majority of pre-votes', () => {
     const bench = new Bench({ term: 3, config });
     bench.campaign();
 
@@ -415,7 +421,7 @@ describe('9.6 pre-vote', () => {
     expect(ofKind(sent, 'voteRequest').every(({ preVote }) => !preVote)).toBe(true);
   });
 
-  it('a pre-vote is granted without being saved or restarting the time', () => {
+  it('grants a pre-vote without changing or saving the term and vote', () => {
     const bench = new Bench({ term: 3, config });
 
     const ready = bench.stepUnsaved(askVote('b', 4, [0, 0], { preVote: true }));
@@ -424,7 +430,7 @@ describe('9.6 pre-vote', () => {
     expect(bench.core.status()).toMatchObject({ term: 3, vote: undefined });
   });
 
-  it('a leader does not step down for a pre-vote and refuses it', () => {
+  it('makes a leader reject a pre-vote without stepping down', () => {
     const bench = settledLeader({ config });
     bench.step(preGrant('b', 1));
     bench.step(grant('b', 1));
@@ -435,7 +441,7 @@ describe('9.6 pre-vote', () => {
     expect(answer).toMatchObject({ granted: false, term: 1 });
   });
 
-  it('a grant for a term that has come by now counts for nothing', () => {
+  it('ignores a granted pre-vote for a term that has already been reached', () => {
     const bench = new Bench({ term: 3, config });
     bench.campaign();
     bench.step({ ...preGrant('c', 4, false) });
@@ -446,7 +452,7 @@ describe('9.6 pre-vote', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['preCandidate', 4]);
   });
 
-  it('a refusal of a higher term is learnt from', () => {
+  it('adopts the higher term of a rejection', () => {
     const bench = new Bench({ term: 3, config });
     bench.campaign();
 
@@ -455,7 +461,7 @@ describe('9.6 pre-vote', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 8]);
   });
 
-  it('a stuck candidate of a higher term is freed: the leader learns of its term', () => {
+  it('lets a member with a higher term rejoin by reporting that term to the leader', () => {
     const bench = new Bench({ term: 9, config });
     const leader = settledLeader();
 

@@ -21,7 +21,7 @@ function left(quickAttempts: number, preVote = true): Bench {
   return bench;
 }
 
-it('a pre-vote is asked for the term behind the own one', () => {
+it('requests pre-votes for the next term', () => {
   const sent = new Bench({ term: 7, config: { preVote: true } }).campaign();
 
   expect(sent).toMatchObject([
@@ -30,7 +30,7 @@ it('a pre-vote is asked for the term behind the own one', () => {
   ]);
 });
 
-it('a learner believes in a silent leader for one election time-out, not again and again', () => {
+it("lets a learner's lease on a silent leader expire after one election timeout", () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
   const bench = new Bench({ snapshot, config: { random: { next: () => 0 } } });
   bench.step(heartbeat('b', 1));
@@ -39,17 +39,20 @@ it('a learner believes in a silent leader for one election time-out, not again a
   expect(bench.step(askVote('c', 2, [1, 1]))).toMatchObject([{ kind: 'voteReply', granted: true }]);
 });
 
-describe('a quick election', () => {
-  it.each([true, false])('asks all for the term behind the own one, pre-vote %s', (preVote) => {
-    const bench = left(10, preVote);
-    bench.core.wake(lastWake(bench));
+describe('fast election', () => {
+  it.each([true, false])(
+    'requests votes from all voters for the next term (preVote: %s)',
+    (preVote) => {
+      const bench = left(10, preVote);
+      bench.core.wake(lastWake(bench));
 
-    const asked = ofKind(bench.settle(), 'voteRequest').map(({ to, term }) => `${to} ${term}`);
+      const asked = ofKind(bench.settle(), 'voteRequest').map(({ to, term }) => `${to} ${term}`);
 
-    expect(asked).toEqual(['b 2', 'c 2', 'd 2', 'e 2']);
-  });
+      expect(asked).toEqual(['b 2', 'c 2', 'd 2', 'e 2']);
+    },
+  );
 
-  it('of a member whose candidate did not win grants the pre-votes of others again', () => {
+  it('grants pre-votes again if the candidate that this member voted for did not win', () => {
     const bench = left(10);
     bench.step(askVote('c', 2, [0, 0]));
     wake(bench);
@@ -60,7 +63,7 @@ describe('a quick election', () => {
     expect(ofKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
   });
 
-  it('that was given up begins anew when a link comes back, and by no old wake', () => {
+  it('restarts after giving up when a connection returns, but not on a stale wake-up', () => {
     const bench = left(1);
     wake(bench);
     wake(bench);
@@ -76,7 +79,7 @@ describe('a quick election', () => {
   });
 });
 
-it('a wake that a leader asked for starts nothing when it follows another', () => {
+it('ignores a wake-up that it requested as leader after becoming a follower', () => {
   const bench = settledLeader({ config: { commitDelayMs: 7 } });
   bench.step(append('b', 2, [1, 1], []));
 
@@ -85,7 +88,7 @@ it('a wake that a leader asked for starts nothing when it follows another', () =
   expect(bench.core.status()).toMatchObject({ role: 'follower', term: 2, leader: 'b' });
 });
 
-it('a member that led alone asks for votes when it has lost those who came', () => {
+it('makes a former single voter campaign after it loses contact with a new voter', () => {
   const bench = settledLeader({ voters: ['a'] });
   bench.proposeMembership('add', 'b');
 
@@ -97,7 +100,7 @@ it('a member that led alone asks for votes when it has lost those who came', () 
   expect(ofKind(sent, 'voteRequest')[0]).toMatchObject({ to: 'b', term: 2 });
 });
 
-it('a member that has voted leaves the candidate a whole election time-out', () => {
+it('waits a full election timeout after granting a vote', () => {
   const bench = new Bench({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
   // A candidate with an outdated log gets no vote and only raises the term.
   bench.step(askVote('c', 2, [1, 1]));

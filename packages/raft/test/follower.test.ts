@@ -15,8 +15,8 @@ function compacted(): Bench {
   });
 }
 
-describe('an append that speaks of what is committed already', () => {
-  it('is answered with what the follower shares with the leader, not with all that it has', () => {
+describe('an append below the commit index', () => {
+  it("is acknowledged up to the commit index, not to the end of the follower's log", () => {
     // Entries 3 and 4 came from an earlier leader. The current leader may not have them.
     const bench = new Bench({ log: [1, 1, 2, 2], term: 3, commit: 2 });
 
@@ -26,7 +26,7 @@ describe('an append that speaks of what is committed already', () => {
     expect(bench.core.status()).toMatchObject({ lastIndex: 4, commit: 2 });
   });
 
-  it('is no conflict when the entries are compacted', () => {
+  it('is accepted even if its entries are compacted', () => {
     const bench = compacted();
 
     const sent = bench.step(append('b', 3, [2, 1], [1]));
@@ -41,7 +41,7 @@ describe('a snapshot from the leader', () => {
     return { kind: 'snapshot', from: 'b', to: 'a', term: 3, meta };
   };
 
-  it('of an entry that is compacted changes nothing', () => {
+  it('is ignored if its index is already compacted', () => {
     const bench = compacted();
 
     const sent = bench.step(install(3, 1));
@@ -50,7 +50,7 @@ describe('a snapshot from the leader', () => {
     expect(bench.core.status()).toMatchObject({ firstIndex: 6, lastIndex: 7, commit: 6 });
   });
 
-  it('leaves the entries behind it alone when the log holds its last one, whatever is beside that', () => {
+  it("keeps later entries if the log contains the snapshot's last entry", () => {
     const bench = new Bench({ log: [1, 2, 3], term: 3 });
 
     bench.step(install(2, 2));
@@ -59,7 +59,7 @@ describe('a snapshot from the leader', () => {
   });
 });
 
-describe('a heartbeat that only tells a commit index', () => {
+describe('a heartbeat that advances the commit index', () => {
   /** Creates a follower that has just acknowledged entries 1 and 2. */
   function follower(commitDelayMs = 1): Bench {
     const bench = new Bench({ term: 1, config: { commitDelayMs } });
@@ -67,25 +67,25 @@ describe('a heartbeat that only tells a commit index', () => {
     return bench;
   }
 
-  it('gets no answer', () => {
+  it('gets no reply right after an acknowledged append', () => {
     const bench = follower();
 
     expect(bench.step(heartbeat('b', 1, 1))).toEqual([]);
     expect(bench.core.commit).toBe(1);
   });
 
-  it('gets one where commit indexes do not wait', () => {
+  it('gets a reply if commitDelayMs is 0', () => {
     expect(follower(0).step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
-  it('gets one on a new connection: the leader waits for it to send entries again', () => {
+  it('gets a reply on a new connection, so that the leader resumes replication', () => {
     const bench = follower();
     bench.core.reportReachable('b');
 
     expect(bench.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
-  it('gets one after a tick without an answer: on a slow link the leader would hear nothing for long', () => {
+  it('gets a reply after a tick without one, so that a leader on a slow link still hears from the follower', () => {
     const bench = follower();
     bench.tick(1);
 
@@ -93,9 +93,9 @@ describe('a heartbeat that only tells a commit index', () => {
   });
 
   it.each([
-    ['asks about a round of reads', heartbeat('b', 1, 1, 7)],
-    ['tells nothing new', heartbeat('b', 1, 0)],
-  ])('is none that %s', (_what, message) => {
+    ['carries a read round', heartbeat('b', 1, 1, 7)],
+    ['repeats the known commit index', heartbeat('b', 1, 0)],
+  ])('gets a reply if it %s', (_what, message) => {
     expect(follower().step(message)).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 });

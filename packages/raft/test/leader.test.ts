@@ -14,8 +14,8 @@ import {
 
 const four = ['a', 'b', 'c', 'd'];
 
-describe('a majority', () => {
-  it('of four voters is three, also for a read', () => {
+describe('quorum', () => {
+  it('requires three of four voters to confirm a read', () => {
     const bench = settledLeader({ voters: four });
     bench.core.requestRead(1);
     const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
@@ -31,18 +31,21 @@ describe('a majority', () => {
     [['a', 'b', 'c'], ['b'], 'leader'],
     [four, ['b'], 'follower'],
     [four, ['b', 'c'], 'leader'],
-  ])('of %j keeps the leader: it hears %j and is a %s then', (voters, heard, role) => {
-    const bench = settledLeader({ voters });
+  ])(
+    'checks the quorum of voters %j: with replies from %j, the leader ends up as %s',
+    (voters, heard, role) => {
+      const bench = settledLeader({ voters });
 
-    for (let i = 0; i < 25; i += 1) {
-      bench.tick(1);
-      for (const from of heard) bench.step(heartbeatReply(from, 1, 0));
-    }
+      for (let i = 0; i < 25; i += 1) {
+        bench.tick(1);
+        for (const from of heard) bench.step(heartbeatReply(from, 1, 0));
+      }
 
-    expect(bench.core.role).toBe(role);
-  });
+      expect(bench.core.role).toBe(role);
+    },
+  );
 
-  it('is heard by its acknowledgements, too', () => {
+  it('counts append acknowledgments as activity for CheckQuorum', () => {
     const bench = settledLeader();
 
     for (let i = 0; i < 25; i += 1) {
@@ -53,7 +56,7 @@ describe('a majority', () => {
     expect(bench.core.role).toBe('leader');
   });
 
-  it('has time to answer a new leader', () => {
+  it('gives followers one election timeout to reply to a new leader', () => {
     const bench = new Bench();
     bench.lead('b');
 
@@ -65,8 +68,8 @@ describe('a majority', () => {
   });
 });
 
-describe('a read', () => {
-  it('waits for what was committed when it was asked for, not for what is on its way', () => {
+describe('read index', () => {
+  it('is the commit index at the time of the request, ignoring uncommitted entries', () => {
     const bench = settledLeader();
     bench.propose();
     bench.core.requestRead(1);
@@ -77,7 +80,7 @@ describe('a read', () => {
     expect(bench.reads).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it('that is answered since the last other voter has gone waits for all that is committed', () => {
+  it('does not exceed the commit index when the last other voter is removed', () => {
     const bench = settledLeader({ voters: ['a', 'b'] });
     bench.proposeMembership('remove', 'b');
     bench.core.requestRead(5);
@@ -91,7 +94,7 @@ describe('a read', () => {
 });
 
 describe('reads', () => {
-  it('that came early are answered once, however much is committed then', () => {
+  it('confirms a postponed read only once, however many entries commit', () => {
     const bench = new Bench({ log: [1], commit: 1 });
     bench.lead('b');
     bench.core.requestRead(1);
@@ -106,7 +109,7 @@ describe('reads', () => {
     expect(bench.reads.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  it('fail once, also when the same member leads again', () => {
+  it('fails a read only once, even if the member becomes leader again', () => {
     const bench = settledLeader();
     bench.core.requestRead(1);
     bench.settle();
@@ -121,8 +124,8 @@ describe('reads', () => {
   });
 });
 
-describe('an acknowledgement', () => {
-  it('of more than the log holds is dropped', () => {
+describe('an acknowledgment', () => {
+  it('is dropped if its index is past the end of the log', () => {
     const bench = settledLeader();
     const before = bench.core.dropped;
 
@@ -136,7 +139,7 @@ describe('an acknowledgement', () => {
     ]);
   });
 
-  it('of a part does not make the target of a transfer lead', () => {
+  it('does not trigger a leadership transfer while the target is still lagging', () => {
     const bench = settledLeader();
     bench.propose();
     bench.propose();
@@ -147,7 +150,7 @@ describe('an acknowledgement', () => {
     expect(ofKind(sent, 'timeoutNow')).toEqual([]);
   });
 
-  it('of a snapshot is followed by the next entry', () => {
+  it('resumes replication at the entry after a snapshot', () => {
     const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
     const bench = new Bench({ snapshot, term: 2 });
     bench.lead('b');
@@ -161,7 +164,7 @@ describe('an acknowledgement', () => {
 });
 
 describe('limits', () => {
-  it('let a proposal pass that just fits', () => {
+  it('accepts a proposal that exactly fits maxUncommittedBytes', () => {
     // Each entry counts as its data plus 16 bytes.
     const fits = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
     const tooLarge = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
@@ -175,8 +178,8 @@ describe('limits', () => {
   });
 });
 
-describe('a second leadership', () => {
-  it('knows nothing of the proposals, changes and transfers of the first', () => {
+describe('a reelected leader', () => {
+  it('forgets the proposals, membership changes and transfers of its earlier term', () => {
     const bench = settledLeader({ config: { maxUncommittedBytes: 150 } });
     for (let i = 0; i < 3; i += 1) bench.propose();
     bench.proposeMembership('add', 'd');
@@ -197,7 +200,7 @@ describe('a second leadership', () => {
 });
 
 describe('a leader', () => {
-  it('that steps down says which reads have failed, though it has nothing else to say', () => {
+  it('reports failed reads when it steps down, even with no messages to send', () => {
     const bench = settledLeader({ log: [1, 1, 1, 1, 1] });
     bench.core.requestRead(1);
 
@@ -207,7 +210,7 @@ describe('a leader', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 2]);
   });
 
-  it('that need not hear a majority stays without one', () => {
+  it('stays leader without a quorum if CheckQuorum is disabled', () => {
     const bench = settledLeader({ config: { checkQuorum: false } });
 
     bench.tick(50);
@@ -215,7 +218,7 @@ describe('a leader', () => {
     expect(bench.core.role).toBe('leader');
   });
 
-  it('does not campaign, and does not believe that it is gone', () => {
+  it('ignores campaign() and reports that it is lost itself', () => {
     const bench = settledLeader();
 
     bench.core.leaderLost('a');
@@ -223,7 +226,7 @@ describe('a leader', () => {
     expect([bench.campaign(), bench.core.role, bench.core.leader]).toEqual([[], 'leader', 'a']);
   });
 
-  it('tells all others what its own disk was the last to save', () => {
+  it('announces the commit index when its own save completes the quorum', () => {
     const bench = settledLeader();
     bench.core.propose(new Uint8Array(1));
     const { number } = bench.take();
@@ -235,7 +238,7 @@ describe('a leader', () => {
     expect(told.map(({ to, commit }) => `${to} ${commit}`)).toContain('b 2');
   });
 
-  it('begins to look for the end of a shared log where the follower hints', () => {
+  it('probes at the index that the follower hints', () => {
     const bench = new Bench({ log: [1, 1, 1, 1, 1] });
     bench.lead('b');
     const hint = { accepted: false, index: 5, hintIndex: 3, hintTerm: 1 } as const;
@@ -245,7 +248,7 @@ describe('a leader', () => {
     expect(ofKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 3 }]);
   });
 
-  it('starts the time of a transfer anew when it asks another', () => {
+  it('restarts the transfer timeout for a new target', () => {
     const bench = settledLeader({ config: { checkQuorum: false } });
     bench.propose();
     bench.core.transferLeadership('b');
@@ -257,7 +260,7 @@ describe('a leader', () => {
     expect(bench.core.status().transferee).toBe('c');
   });
 
-  it('takes the word of a stranger who waits', () => {
+  it('accepts proposals and reads on behalf of an unknown member', () => {
     const { core } = settledLeader();
 
     expect(core.propose(new Uint8Array(1), 'z')).toMatchObject({ ok: true });
@@ -267,7 +270,7 @@ describe('a leader', () => {
   it.each([
     [2 * 17, [2]],
     [2 * 17 - 1, [1, 1]],
-  ])('sends entries of %i bytes at most in one message', (maxAppendBytes, counts) => {
+  ])('sends at most %i bytes of entries in one message', (maxAppendBytes, counts) => {
     // Each entry counts as its data plus 16 bytes.
     const bench = settledLeader({ config: { maxAppendBytes } });
     bench.core.propose(new Uint8Array(1));
@@ -281,7 +284,7 @@ describe('a leader', () => {
   it.each([
     [2 * 17, 2],
     [2 * 17 + 1, 3],
-  ])('has %i bytes on the way to a follower: after %i messages it waits', (bytes, count) => {
+  ])('pauses at an in-flight limit of %i bytes after %i messages', (bytes, count) => {
     const bench = settledLeader({ config: { maxInflightBytes: bytes } });
 
     const sent = Array.from({ length: 5 }, () => ofKind(bench.propose(), 'append')).flat();
@@ -292,7 +295,7 @@ describe('a leader', () => {
   it.each([
     [16 + 16 + 10, true],
     [16 + 16 + 9, false],
-  ])('counts what it has inherited, but not what is committed: of %i bytes, %s', (most, ok) => {
+  ])('counts inherited entries only if uncommitted (limit: %i bytes, accepted: %s)', (most, ok) => {
     const bench = new Bench({
       log: [1, 1, 1],
       commit: 2,
@@ -310,7 +313,7 @@ it.each([
   ['update', 'b', [], 5],
   ['remove', 'a', ['b', 'c'], 6],
 ] as const)(
-  'a leader asks a follower that lives and lacks what was sent where it stands: %s %s',
+  'probes a live follower that is missing sent entries, after proposing %s %s',
   (kind, node, holders, commit) => {
     const bench = settledLeader({ voters: four, log: [1, 1, 1, 1] });
     bench.proposeMembership(kind, node);
@@ -327,7 +330,7 @@ it.each([
 describe('a snapshot', () => {
   const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
 
-  it('is sent once, until the member holds all of it', () => {
+  it('is not sent again when the follower acknowledges an earlier index', () => {
     const bench = new Bench({ snapshot, term: 2 });
     bench.lead('b');
     const hint = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
@@ -338,7 +341,7 @@ describe('a snapshot', () => {
     expect([sent, after]).toMatchObject([[{ kind: 'snapshot', to: 'c', meta: snapshot }], []]);
   });
 
-  it('waits until a dead member is back', () => {
+  it('is not sent to an unreachable member until it replies again', () => {
     const bench = settledLeader();
     for (let i = 0; i < 20; i += 1) {
       bench.tick(1);
@@ -359,20 +362,23 @@ describe('a snapshot', () => {
   });
 });
 
-describe('a member is leaving', () => {
+describe('isLeaving', () => {
   it.each([
     ['remove', [false, false, true, true]],
     ['update', [false, false, false, true]],
-  ] as const)('when it is none, or its removal is in the log: %s c', (kind, expected) => {
-    const bench = settledLeader();
-    bench.proposeMembership(kind, 'c');
-    bench.propose();
+  ] as const)(
+    'is true only for non-members and members with a pending removal (%s c)',
+    (kind, expected) => {
+      const bench = settledLeader();
+      bench.proposeMembership(kind, 'c');
+      bench.propose();
 
-    expect(['a', 'b', 'c', 'z'].map((node) => bench.core.isLeaving(node))).toEqual(expected);
-  });
+      expect(['a', 'b', 'c', 'z'].map((node) => bench.core.isLeaving(node))).toEqual(expected);
+    },
+  );
 });
 
-it('a leader hands over to no one but another voter', () => {
+it('rejects a leadership transfer to itself or to a non-member', () => {
   const { core } = settledLeader();
 
   expect(['a', 'z'].map((to) => core.transferLeadership(to))).toMatchObject([
@@ -384,14 +390,19 @@ it('a leader hands over to no one but another voter', () => {
 it.each([
   [26 + 64 + 6, true],
   [26 + 64 + 5, false],
-])('a change counts its context, too: of %i bytes, %s', (maxUncommittedBytes, ok) => {
-  const { core } = settledLeader({ config: { maxUncommittedBytes } });
-  core.propose(new Uint8Array(10));
+])(
+  'counts the context of a membership change toward the limit (limit: %i bytes, accepted: %s)',
+  (maxUncommittedBytes, ok) => {
+    const { core } = settledLeader({ config: { maxUncommittedBytes } });
+    core.propose(new Uint8Array(10));
 
-  expect(core.proposeMembership({ ...change('add', 'd'), context: new Uint8Array(6) }).ok).toBe(ok);
-});
+    expect(core.proposeMembership({ ...change('add', 'd'), context: new Uint8Array(6) }).ok).toBe(
+      ok,
+    );
+  },
+);
 
-it('a member that starts from a snapshot has committed what that holds', () => {
+it('starts with the commit index of its snapshot', () => {
   const snapshot = { index: 5, term: 1, voters: ['a', 'b', 'c'] };
 
   expect(new Bench({ snapshot, log: [1] }).core.commit).toBe(5);

@@ -18,8 +18,8 @@ function leaderWithLearner(voters = ['a', 'b', 'c'], config: BenchOptions['confi
   return settledLeader({ snapshot, config });
 }
 
-describe('a leader and its learner', () => {
-  it('a member becomes a learner when its entry is committed, and gets the log from then on', () => {
+describe('a leader with a learner', () => {
+  it('adds a learner when the entry commits, and then replicates to it', () => {
     const bench = new Bench({ term: 1 });
     bench.lead('b');
     bench.acknowledge('b', 1);
@@ -33,7 +33,7 @@ describe('a leader and its learner', () => {
     expect(ofKind(sent, 'append').map(({ to }) => to)).toContain('l');
   });
 
-  it('its question for a read confirms nothing', () => {
+  it("does not count a learner's read request toward the quorum", () => {
     const bench = leaderWithLearner(undefined, { askerConfirms: true });
     bench.core.requestRead(7, 'l');
 
@@ -42,7 +42,7 @@ describe('a leader and its learner', () => {
     expect(bench.reads).toEqual([]);
   });
 
-  it('its acknowledgement commits nothing', () => {
+  it("does not commit on a learner's acknowledgment", () => {
     const bench = leaderWithLearner();
     bench.propose();
 
@@ -53,7 +53,7 @@ describe('a leader and its learner', () => {
     expect([withLearner, bench.core.commit]).toEqual([2, 3]);
   });
 
-  it('its answer confirms no read', () => {
+  it("does not confirm a read on a learner's heartbeat reply", () => {
     const bench = leaderWithLearner();
     bench.core.requestRead(7);
     const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
@@ -65,7 +65,7 @@ describe('a leader and its learner', () => {
     expect([withLearner, bench.reads.length]).toEqual([0, 1]);
   });
 
-  it('its answers keep no leader that the voters do not hear', () => {
+  it('steps down if only the learner replies', () => {
     const bench = leaderWithLearner();
 
     for (let ticks = 0; ticks < 20; ticks += 1) {
@@ -76,7 +76,7 @@ describe('a leader and its learner', () => {
     expect(bench.core.role).toBe('follower');
   });
 
-  it('a single voter needs no learner to commit and to read', () => {
+  it('commits and reads without the learner when it is the only voter', () => {
     const bench = leaderWithLearner(['a']);
     bench.propose();
 
@@ -87,7 +87,7 @@ describe('a leader and its learner', () => {
     expect(bench.reads).toEqual([{ id: 7, index: 3 }]);
   });
 
-  it('a learner is no target of a transfer', () => {
+  it('rejects a leadership transfer to a learner', () => {
     const bench = leaderWithLearner();
     bench.acknowledge('l', 2);
 
@@ -97,7 +97,7 @@ describe('a leader and its learner', () => {
     expect(bench.settle()).toEqual([]);
   });
 
-  it('it is promoted by being added, and its acknowledgements count at once', () => {
+  it('promotes a learner with an add change, and then counts its acknowledgments', () => {
     const bench = leaderWithLearner(['a', 'b']);
     bench.acknowledge('l', 2);
     bench.proposeMembership('add', 'l');
@@ -110,13 +110,13 @@ describe('a leader and its learner', () => {
     expect(bench.core.commit).toBe(4);
   });
 
-  it('a voter cannot become a learner', () => {
+  it('rejects demoting a voter to a learner', () => {
     const answer = leaderWithLearner().core.proposeMembership(change('addLearner', 'b'));
 
     expect(answer).toMatchObject({ ok: false, reason: 'already-a-voter' });
   });
 
-  it('a removed one hears of its removal, and of nothing more', () => {
+  it('notifies a removed learner of its removal, then stops sending to it', () => {
     const bench = leaderWithLearner();
     bench.proposeMembership('remove', 'l');
     const isLeaving = bench.core.isLeaving('l');
@@ -130,11 +130,11 @@ describe('a leader and its learner', () => {
     expect(later.filter(({ to }) => to === 'l')).toEqual([]);
   });
 
-  it('the leader takes what a learner proposes', () => {
+  it('does not consider a learner to be leaving', () => {
     expect(leaderWithLearner().core.isLeaving('l')).toBe(false);
   });
 
-  it('a snapshot tells a new member who learns', () => {
+  it('passes the learners to a new member in a snapshot', () => {
     const meta = { index: 5, term: 1, voters: ['b', 'c'], learners: ['a', 'l'] };
     const bench = new Bench({ voters: [] });
 
@@ -144,10 +144,10 @@ describe('a leader and its learner', () => {
   });
 });
 
-describe('a learner itself', () => {
+describe('a learner', () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
 
-  it('never asks for votes: not by its timer, not for a lost leader, not when told to lead', () => {
+  it('does not campaign on a timeout, a lost leader or timeoutNow', () => {
     const bench = new Bench({ snapshot, config: { preVote: true } });
     bench.step(heartbeat('b', 1));
 
@@ -162,7 +162,7 @@ describe('a learner itself', () => {
     expect(bench.core.term).toBe(1);
   });
 
-  it('answers who asks for its vote: it may be a voter and not know it yet', () => {
+  it('grants votes, because it may have been promoted without knowing', () => {
     const bench = new Bench({ snapshot });
 
     const answer = bench.step(askVote('b', 2, [1, 1]));
@@ -170,7 +170,7 @@ describe('a learner itself', () => {
     expect(answer).toMatchObject([{ kind: 'voteReply', to: 'b', granted: true }]);
   });
 
-  it('campaigns once it knows of its promotion', () => {
+  it('campaigns once its promotion is committed', () => {
     const bench = new Bench({ snapshot });
     const [entry] = append('b', 1, [1, 1], [1]).entries;
     const promotion = { ...entry!, kind: 'membership', change: change('add', 'a') } as const;

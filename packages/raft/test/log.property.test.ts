@@ -119,8 +119,8 @@ function compare(log: Log, model: Model): void {
   if (held.length > 0) expect(log.slice(model.first, 40).length).toBeLessThan(3);
 }
 
-describe('the log', () => {
-  it('agrees with an array that keeps everything', () => {
+describe('Log', () => {
+  it('matches a naive array model', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const log = new Log(undefined, []);
@@ -136,7 +136,7 @@ describe('the log', () => {
     );
   });
 
-  it('finds the last entry of a term or an older one, as a search from the end does', () => {
+  it('finds the last entry at or below a term, like a linear search from the end', () => {
     const terms = fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 20 });
     const question = fc.record({ index: fc.nat(25), term: fc.nat(12) });
     fc.assert(
@@ -153,7 +153,7 @@ describe('the log', () => {
     );
   });
 
-  it('never gives up what is committed', () => {
+  it('throws when asked to truncate committed entries', () => {
     const log = new Log(undefined, [entry(1, 1), entry(2, 1)]);
 
     expect(() => log.truncateFrom(2, 2)).toThrow(/entry 2 is committed/);

@@ -13,13 +13,13 @@ const distinct = (from: number, to: number) =>
   entries(from, to).map((one) => ({ ...one, term: 10 * one.index }));
 const indexes = (list: readonly { readonly index: number }[]) => list.map(({ index }) => index);
 
-describe('a log that starts from a snapshot', () => {
+describe('a log recovered with a snapshot', () => {
   it.each([
-    ['without entries', [], 6, 5],
-    ['with older entries alone', entries(1, 3), 6, 5],
-    ['with entries up to it', entries(1, 5), 1, 5],
-    ['with entries behind it, too', entries(3, 7), 3, 7],
-  ])('%s', (_, held, firstIndex, lastIndex) => {
+    ['no entries', [], 6, 5],
+    ['only older entries', entries(1, 3), 6, 5],
+    ['entries up to the snapshot', entries(1, 5), 1, 5],
+    ['entries past the snapshot', entries(3, 7), 3, 7],
+  ])('has the right bounds with %s', (_, held, firstIndex, lastIndex) => {
     const log = new Log(snapshot(5), held);
 
     expect([log.firstIndex, log.lastIndex]).toEqual([firstIndex, lastIndex]);
@@ -27,7 +27,7 @@ describe('a log that starts from a snapshot', () => {
   });
 });
 
-describe('the terms that are known', () => {
+describe('Log.term', () => {
   const none = undefined;
   const compacted = (index: number, keepFrom: number): Log => {
     const log = new Log(undefined, distinct(1, 7));
@@ -43,34 +43,62 @@ describe('the terms that are known', () => {
 
   it.each([
     ['an empty log', () => new Log(undefined, []), [0, none, none, none, none, none, none, none]],
-    ['a whole log', () => cut(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
-    ['a log that was cut', () => cut(4), [0, 10, 20, 30, none, none, none, none, none]],
+    ['a complete log', () => cut(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
+    ['a truncated log', () => cut(4), [0, 10, 20, 30, none, none, none, none, none]],
     // The term of the entry before the first one is unknown after recovery.
     [
-      'one from before its snapshot',
+      'a log that overlaps its snapshot',
       () => begun(4),
       [none, none, none, none, 40, 50, 60, 70, none],
     ],
-    ['one from behind its snapshot', () => begun(6), [none, none, none, none, none, 50, 60, 70]],
+    [
+      'a log that starts after its snapshot',
+      () => begun(6),
+      [none, none, none, none, none, 50, 60, 70],
+    ],
     // Compaction keeps the term of the entry before the first one.
     ['a compacted log', () => compacted(5, 6), [none, none, none, none, none, 50, 60, 70, none]],
-    ['one that keeps a tail', () => compacted(5, 4), [none, none, none, 30, 40, 50, 60, 70, none]],
-    ['one that keeps all', () => compacted(5, 1), [0, 10, 20, 30, 40, 50, 60, 70, none]],
-    ['one that could keep less', () => compacted(5, 9), [none, none, none, none, none, 50, 60, 70]],
-  ])('%s', (_, make, terms) => {
+    [
+      'a compacted log that keeps a tail',
+      () => compacted(5, 4),
+      [none, none, none, 30, 40, 50, 60, 70, none],
+    ],
+    [
+      'a compacted log that keeps every entry',
+      () => compacted(5, 1),
+      [0, 10, 20, 30, 40, 50, 60, 70, none],
+    ],
+    [
+      'a log compacted with keepFrom past the snapshot',
+      () => compacted(5, 9),
+      [none, none, none, none, none, 50, 60, 70],
+    ],
+  ])('returns the known terms of %s', (_, make, terms) => {
     const log = make();
 
     expect(terms.map((_term, index) => log.term(index))).toEqual(terms);
   });
 });
 
-describe('a compaction', () => {
+describe('Log.compact', () => {
   const compactions = [
-    { title: 'of a newer snapshot', meta: snapshot(6, 60), keepFrom: 6, first: 6, newest: 6 },
-    { title: 'of the same snapshot', meta: snapshot(5, 50), keepFrom: 6, first: 4, newest: 5 },
-    { title: 'of an older snapshot', meta: snapshot(4, 40), keepFrom: 5, first: 4, newest: 5 },
-    { title: 'that keeps all', meta: snapshot(6, 60), keepFrom: 4, first: 4, newest: 6 },
-    { title: 'that would keep more', meta: snapshot(6, 60), keepFrom: 2, first: 4, newest: 6 },
+    {
+      title: 'compacts to a newer snapshot',
+      meta: snapshot(6, 60),
+      keepFrom: 6,
+      first: 6,
+      newest: 6,
+    },
+    { title: 'ignores the same snapshot', meta: snapshot(5, 50), keepFrom: 6, first: 4, newest: 5 },
+    { title: 'ignores an older snapshot', meta: snapshot(4, 40), keepFrom: 5, first: 4, newest: 5 },
+    { title: 'can keep all entries', meta: snapshot(6, 60), keepFrom: 4, first: 4, newest: 6 },
+    {
+      title: 'allows keepFrom before the first entry',
+      meta: snapshot(6, 60),
+      keepFrom: 2,
+      first: 4,
+      newest: 6,
+    },
   ];
 
   it.each(compactions)('$title', ({ meta, keepFrom, first, newest }) => {
@@ -81,14 +109,14 @@ describe('a compaction', () => {
     expect([log.firstIndex, log.lastIndex, log.snapshot?.index]).toEqual([first, 7, newest]);
   });
 
-  it('of entries that the log lacks is refused', () => {
+  it('throws for a snapshot past the end of the log', () => {
     const log = new Log(undefined, distinct(1, 3));
 
     expect(() => log.compact(snapshot(5, 50), 6)).toThrow(/entry 5 is not held/);
   });
 });
 
-it('a snapshot that replaces everything is the newest one', () => {
+it('replaces the whole log and its snapshot on restore', () => {
   const log = new Log(snapshot(1, 10), distinct(2, 9));
   log.slice(6, Infinity);
 
@@ -98,7 +126,7 @@ it('a snapshot that replaces everything is the newest one', () => {
   expect(log.slice(6, Infinity)).toEqual([]);
 });
 
-describe('what is handed out and durable', () => {
+describe('submitted and stable indexes', () => {
   /** Entries 1 to 3 are durable, 4 and 5 are submitted, and 6 and 7 are new. */
   const inUse = (): Log => {
     const log = new Log(snapshot(0, 0), distinct(1, 3));
@@ -109,11 +137,11 @@ describe('what is handed out and durable', () => {
   };
 
   it.each([
-    ['a new entry alone', 7, 3, 5, [6]],
-    ['all that is new', 6, 3, 5, []],
-    ['what was handed out, too', 5, 3, 4, []],
-    ['what is durable, too', 2, 1, 1, []],
-  ])('after a cut of %s', (_, from, stable, handed, unhanded) => {
+    ['one new entry', 7, 3, 5, [6]],
+    ['all new entries', 6, 3, 5, []],
+    ['submitted entries', 5, 3, 4, []],
+    ['durable entries', 2, 1, 1, []],
+  ])('stays within the log after truncating %s', (_, from, stable, handed, unhanded) => {
     const log = inUse();
 
     log.truncateFrom(from, 0);
@@ -123,11 +151,11 @@ describe('what is handed out and durable', () => {
   });
 
   it.each([
-    ['one of two', 4, 4],
-    ['all that was handed out', 5, 5],
-    ['more than was handed out', 7, 5],
-    ['what was durable before', 2, 3],
-  ])('after a save of %s', (_, index, stable) => {
+    ['one of two submitted entries', 4, 4],
+    ['all submitted entries', 5, 5],
+    ['more entries than were submitted', 7, 5],
+    ['entries that were already durable', 2, 3],
+  ])('has the right stable index after saving %s', (_, index, stable) => {
     const log = inUse();
 
     log.markStable(index);
@@ -135,7 +163,7 @@ describe('what is handed out and durable', () => {
     expect(log.stableIndex).toBe(stable);
   });
 
-  it('each entry is handed out once', () => {
+  it('submits each entry only once', () => {
     const log = inUse();
 
     expect(indexes(log.takeUnhanded())).toEqual([6, 7]);
@@ -143,7 +171,7 @@ describe('what is handed out and durable', () => {
   });
 });
 
-it('an entry follows the last one', () => {
+it('rejects an entry that does not follow the last one', () => {
   const log = new Log(undefined, distinct(1, 3));
 
   for (const index of [3, 5]) {
@@ -151,22 +179,22 @@ it('an entry follows the last one', () => {
   }
 });
 
-describe('the entries from one on', () => {
+describe('Log.slice', () => {
   // Each entry counts as its data plus 16 bytes.
   it.each([
-    ['all', 3, Infinity, [3, 4, 5, 6]],
-    ['those that just fit', 3, 2 * 26, [3, 4]],
-    ['one less for a byte less', 3, 2 * 26 - 1, [3]],
-    ['one at least', 4, 1, [4]],
-    ['the last', 6, Infinity, [6]],
-    ['none behind the last', 7, Infinity, []],
-  ])('%s', (_, from, bytes, expected) => {
+    ['all entries without a limit', 3, Infinity, [3, 4, 5, 6]],
+    ['entries that fit exactly', 3, 2 * 26, [3, 4]],
+    ['one entry fewer if the limit is one byte short', 3, 2 * 26 - 1, [3]],
+    ['at least one entry', 4, 1, [4]],
+    ['the last entry', 6, Infinity, [6]],
+    ['nothing past the last entry', 7, Infinity, []],
+  ])('returns %s', (_, from, bytes, expected) => {
     const log = new Log(snapshot(2), entries(3, 6));
 
     expect(indexes(log.slice(from, bytes))).toEqual(expected);
   });
 
-  it('are the same array until the log changes', () => {
+  it('returns the same array until the log changes', () => {
     const log = new Log(undefined, distinct(1, 4));
     const first = log.slice(2, 100);
     const again = log.slice(2, 100);
@@ -183,14 +211,14 @@ describe('the entries from one on', () => {
   });
 });
 
-describe('the place to look for a shared entry', () => {
+describe('Log.lastIndexWithTermAtMost', () => {
   it.each([
-    ['the entry itself', 6, 60, 6],
-    ['the last one of an older term', 7, 59, 5],
-    ['the end of a log that is shorter', 99, 99, 7],
-    ['the one before the first entry when all are newer', 7, 1, 3],
-    ['what is compacted', 2, 1, 2],
-  ])('%s', (_, index, term, expected) => {
+    ['the given index if its term matches', 6, 60, 6],
+    ['the last entry of an older term', 7, 59, 5],
+    ['the last index of a shorter log', 99, 99, 7],
+    ['the index before the first entry if all terms are newer', 7, 1, 3],
+    ['a compacted index unchanged', 2, 1, 2],
+  ])('returns %s', (_, index, term, expected) => {
     const log = new Log(snapshot(3, 30), distinct(4, 6));
     log.push(entry(7, 70));
 
@@ -198,21 +226,21 @@ describe('the place to look for a shared entry', () => {
   });
 });
 
-describe('the tail that is kept', () => {
+describe('Log.tailStart', () => {
   // Each entry counts as its data plus 16 bytes.
   it.each([
-    ['as many entries as are wanted', 5, 2, Infinity, 4],
-    ['entries that are within the bytes', 5, 9, 2 * 26, 4],
-    ['one entry less for a byte less', 5, 9, 2 * 26 - 1, 5],
-    ['all that there is', 5, 9, Infinity, 1],
-    ['nothing when none fits', 5, 9, 10, 6],
-    ['what ends before the last entry', 3, 2, Infinity, 2],
-  ])('%s', (_, index, most, bytes, start) => {
+    ['the requested number of entries', 5, 2, Infinity, 4],
+    ['the entries that fit the byte limit', 5, 9, 2 * 26, 4],
+    ['one entry fewer if the limit is one byte short', 5, 9, 2 * 26 - 1, 5],
+    ['all entries if they fit', 5, 9, Infinity, 1],
+    ['nothing if no entry fits', 5, 9, 10, 6],
+    ['a tail that ends before the last entry', 3, 2, Infinity, 2],
+  ])('keeps %s', (_, index, most, bytes, start) => {
     expect(new Log(undefined, entries(1, 5)).tailStart(index, most, bytes)).toBe(start);
   });
 });
 
-it('a change of the members counts for what the host says of the member, too', () => {
+it('includes the context in the size of a membership entry', () => {
   const added = { ...change('add', 'b'), context: new Uint8Array(10) };
   const one = { ...entry(1, 1), kind: 'membership', change: added } as const;
 

@@ -29,17 +29,17 @@ function follower(...changes: readonly (readonly [MembershipChange['kind'], stri
   return bench;
 }
 
-describe('a committed change', () => {
+describe('membership changes', () => {
   it.each([
     ['addLearner', 'b'],
     ['update', 'b'],
-  ] as const)('%s %s leaves a voter what it is', (kind, node) => {
+  ] as const)('keeps a voter as a voter on %s %s', (kind, node) => {
     const { voters, learners } = follower([kind, node]).core.status();
 
     expect([voters, learners]).toEqual([['a', 'b', 'c'], []]);
   });
 
-  it('makes room for the next one as soon as it is applied', () => {
+  it('accepts the next change as soon as the previous one is applied', () => {
     const bench = settledLeader();
     bench.proposeMembership('add', 'd');
     bench.acknowledge('b', 2);
@@ -48,7 +48,7 @@ describe('a committed change', () => {
     expect(bench.core.proposeMembership(change('add', 'e'))).toMatchObject({ ok: true });
   });
 
-  it('of an earlier leader does not hold up a new one', () => {
+  it('does not block a new leader with a change that an earlier leader committed', () => {
     const bench = follower(['add', 'd']);
     bench.tick(20);
     bench.lead('b', 'c');
@@ -57,7 +57,7 @@ describe('a committed change', () => {
     expect(bench.core.proposeMembership(change('remove', 'd'))).toMatchObject({ ok: true });
   });
 
-  it('that promotes a learner keeps what is known of its log', () => {
+  it('keeps the replication progress of a promoted learner', () => {
     const bench = settledLeader();
     bench.proposeMembership('addLearner', 'd');
     for (const from of ['b', 'c']) bench.acknowledge(from, 2);
@@ -69,7 +69,7 @@ describe('a committed change', () => {
     expect(bench.core.status().progress.get('d')).toMatchObject({ match: 2, state: 'replicate' });
   });
 
-  it('of a lone voter about itself is taken unless it removes it', () => {
+  it('lets a single voter update itself but not remove itself', () => {
     const kinds = ['update', 'remove'] as const;
     const answers = kinds.map((kind) =>
       settledLeader({ voters: ['a'] }).core.proposeMembership(change(kind, 'a')),
@@ -78,7 +78,7 @@ describe('a committed change', () => {
     expect(answers).toMatchObject([{ ok: true }, { reason: 'last-voter' }]);
   });
 
-  it('waits when it would be too much on the way', () => {
+  it('rejects a change that would exceed maxUncommittedBytes', () => {
     // A change counts as its context plus 64 bytes. The preceding command counts as 16 + 10 bytes.
     const answers = [26 + 64, 26 + 63].map((maxUncommittedBytes) => {
       const { core } = settledLeader({ config: { maxUncommittedBytes } });
@@ -94,7 +94,7 @@ describe('a removed member', () => {
   const farewells = (sent: readonly Message[]): unknown =>
     ofKind(sent, 'heartbeat').map(({ to, commit }) => `${to} ${commit}`);
 
-  it('hears of it once it holds the entry, and of no more than it holds', () => {
+  it('is notified once it has the removal entry, with a commit index capped at its log', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'c');
     bench.propose();
@@ -108,7 +108,7 @@ describe('a removed member', () => {
     expect(farewells(told)).toEqual(['c 2']);
   });
 
-  it('is no target of a transfer any more; another one still is', () => {
+  it('stops being the transfer target, while a transfer to another member continues', () => {
     const [gone, stays] = ['c', 'b'].map((target) => {
       const bench = settledLeader();
       bench.core.proposeMembership(change('remove', 'c'));
@@ -121,7 +121,7 @@ describe('a removed member', () => {
     expect([gone, stays]).toEqual([undefined, 'b']);
   });
 
-  it('that was added again leads like others', () => {
+  it('can lead again after it is re-added', () => {
     const bench = follower(['remove', 'a'], ['add', 'a']);
     bench.tick(20);
     bench.lead('b', 'c');
@@ -130,8 +130,8 @@ describe('a removed member', () => {
   });
 });
 
-describe('a leader that is removed', () => {
-  it('stays until a majority has heard of it, whatever was asked before', () => {
+describe('a removed leader', () => {
+  it('steps down only after a majority confirms the removal round, not an earlier read round', () => {
     const bench = settledLeader();
     bench.core.requestRead(1);
     const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
@@ -146,7 +146,7 @@ describe('a leader that is removed', () => {
     expect([early, bench.core.role, bench.core.term]).toEqual(['leader', 'follower', 1]);
   });
 
-  it('goes on in its term when nobody answers', () => {
+  it('steps down in the same term if no follower replies', () => {
     const bench = settledLeader({ config: { checkQuorum: false } });
     bench.proposeMembership('remove', 'a');
     bench.acknowledge('b', 2);
@@ -156,7 +156,7 @@ describe('a leader that is removed', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 1]);
   });
 
-  it('takes the same leave a second time', () => {
+  it('announces its removal again after being re-added and removed a second time', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'a');
     bench.acknowledge('b', 2);

@@ -43,15 +43,15 @@ function accepted(messages: readonly [string, Message][]): string[] {
   return messages.filter(([, message]) => isWellFormed(message)).map(([name]) => name);
 }
 
-describe.each(least)('a $kind', (message) => {
+describe.each(least)('$kind validation', (message) => {
   const names = withEach(message, (value) => value).map(([name]) => name);
 
-  it('may have the least numbers, and none may be less', () => {
+  it('accepts the minimum of each field and rejects anything lower', () => {
     expect(isWellFormed(message)).toBe(true);
     expect(accepted(withEach(message, (value) => value - 1))).toEqual([]);
   });
 
-  it('has whole numbers, as far as they can be told apart', () => {
+  it('accepts only safe integers', () => {
     const greatest = { ...message, term: max };
 
     expect(accepted(withEach(greatest, () => max))).toEqual(names);
@@ -62,44 +62,44 @@ describe.each(least)('a $kind', (message) => {
 });
 
 it.each([
-  [true, 'the least numbers', snapshot(1)],
-  [false, 'no index', snapshot(1, { index: 0 })],
-  [false, 'half an index', snapshot(1, { index: 1.5 })],
-  [false, 'no term', snapshot(1, { term: 0 })],
-  [false, 'half a term', snapshot(2, { term: 1.5 })],
+  [true, 'minimal values', snapshot(1)],
+  [false, 'index 0', snapshot(1, { index: 0 })],
+  [false, 'a fractional index', snapshot(1, { index: 1.5 })],
+  [false, 'term 0', snapshot(1, { term: 0 })],
+  [false, 'a fractional term', snapshot(2, { term: 1.5 })],
   [true, 'the term of its leader', snapshot(3, { term: 3 })],
   [false, 'a later term', snapshot(3, { term: 4 })],
   [false, 'no voters', snapshot(1, { voters: [] })],
-])('%s for a snapshot with %s', (expected, _, message) => {
+])('isWellFormed returns %s for a snapshot with %s', (expected, _, message) => {
   expect(isWellFormed(message)).toBe(expected);
 });
 
 const afterFour = append('b', 5, [4, 3], []);
 
 it.each([
-  [true, 'the terms of the entry before and of the leader', [entry(5, 3), entry(6, 5)]],
+  [true, 'terms from prevTerm up to the message term', [entry(5, 3), entry(6, 5)]],
   [true, 'one term', [entry(5, 4), entry(6, 4)]],
-  [false, 'an older term than the entry before', [entry(5, 2)]],
-  [false, 'falling terms', [entry(5, 4), entry(6, 3)]],
+  [false, 'a term below prevTerm', [entry(5, 2)]],
+  [false, 'decreasing terms', [entry(5, 4), entry(6, 3)]],
   [false, 'a later term than the leader', [entry(5, 6)]],
-  [false, 'half a term', [entry(5, 3.5)]],
+  [false, 'a fractional term', [entry(5, 3.5)]],
   [false, 'a repeated index', [entry(5, 3), entry(5, 3)]],
-  [false, 'the index of the entry before', [entry(4, 3)]],
+  [false, 'an index equal to prevIndex', [entry(4, 3)]],
   [false, 'a gap', [entry(6, 3)]],
-])('%s for entries with %s', (expected, _, entries) => {
+])('isWellFormed returns %s for entries with %s', (expected, _, entries) => {
   expect(isWellFormed({ ...afterFour, entries })).toBe(expected);
 });
 
-it('an append follows no entry of a later term than its own', () => {
+it('rejects an append whose prevTerm exceeds its term', () => {
   const follows = [1, 2, 3].map((prevTerm) => isWellFormed(append('b', 2, [1, prevTerm], [])));
 
   expect(follows).toEqual([true, true, false]);
 });
 
-it('a message of a kind that nobody knows makes no sense', () => {
+it('rejects a message of an unknown kind', () => {
   expect(isWellFormed({ ...grant('b', 1), kind: 'gossip' } as unknown as Message)).toBe(false);
 });
 
-it('the first entry has a term, too', () => {
+it('rejects a first entry with term 0', () => {
   expect([0, 1].map((term) => isWellFormed(append('b', 1, [0, 0], [term])))).toEqual([false, true]);
 });

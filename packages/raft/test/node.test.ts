@@ -18,14 +18,14 @@ import {
 
 const voters = ['a', 'b', 'c'];
 
-describe('a Ready', () => {
-  it('has the next number, from 1 on', () => {
+describe('Ready', () => {
+  it('is numbered consecutively from 1', () => {
     const bench = new Bench();
 
     expect([1, 2, 3].map(() => bench.take().number)).toEqual([1, 2, 3]);
   });
 
-  it('saves a vote before it is given, also one in the term that runs already', () => {
+  it('saves a vote before sending it, even in the current term', () => {
     const ready = new Bench({ term: 1 }).stepUnsaved(askVote('b', 1, [0, 0]));
 
     expect(ready).toMatchObject({
@@ -37,7 +37,7 @@ describe('a Ready', () => {
     });
   });
 
-  it('has a commit index to save when that is all that is new', () => {
+  it('includes a new commit index without requiring a sync', () => {
     const bench = new Bench({ log: [1] });
     bench.step(heartbeat('b', 1));
 
@@ -54,17 +54,20 @@ describe('a Ready', () => {
     [32, 2],
     [47, 2],
     [48, 3],
-  ])('with room for %s bytes applies %s of three entries', (maxCommittedBytes, count) => {
-    const bench = new Bench({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes } });
+  ])(
+    'respects maxCommittedBytes %s by applying %s of three entries',
+    (maxCommittedBytes, count) => {
+      const bench = new Bench({ log: [1, 1, 1], commit: 3, config: { maxCommittedBytes } });
 
-    expect(bench.take().committed.map(({ index }) => index)).toEqual([1, 2, 3].slice(0, count));
-  });
+      expect(bench.take().committed.map(({ index }) => index)).toEqual([1, 2, 3].slice(0, count));
+    },
+  );
 });
 
-describe('a save', () => {
+describe('RaftNode.saved', () => {
   const stable = (bench: Bench): number => bench.core.status().stableIndex;
 
-  it('makes durable what its Ready held, and those before it', () => {
+  it('marks the entries of that Ready and all earlier ones as stable', () => {
     const bench = new Bench({ term: 1 });
     const readys = [
       bench.stepUnsaved(append('b', 1, [0, 0], [1, 1])),
@@ -81,7 +84,7 @@ describe('a save', () => {
     expect(after).toEqual([2, 4, 6]);
   });
 
-  it('from before a membership change was committed does not let it be applied', () => {
+  it('does not release a membership change until the Ready with its commit is saved', () => {
     const bench = new Bench({ term: 1 });
     const add = { ...entry(2, 1), kind: 'membership' as const, change: change('add', 'd') };
     const entries = [entry(1, 1), add, entry(3, 1)];
@@ -96,7 +99,7 @@ describe('a save', () => {
     expect([early, late]).toEqual([[1], [2]]);
   });
 
-  it('commits nothing at a follower that knows of no other voter', () => {
+  it('does not commit on a follower that considers itself the only voter', () => {
     const bench = new Bench({ voters: ['a'] });
 
     bench.step(append('z', 5, [0, 0], [5]));
@@ -104,7 +107,7 @@ describe('a save', () => {
     expect([stable(bench), bench.core.commit]).toEqual([1, 0]);
   });
 
-  it('of a vote that was the only one in its term wins no later term, which has more voters', () => {
+  it('does not win a later term with more voters using a solo vote from an earlier term', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.core.campaign();
     const alone = bench.take();
@@ -117,7 +120,7 @@ describe('a save', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['candidate', 3]);
   });
 
-  it('of the own vote makes no leader of a single voter that follows another by then', () => {
+  it('does not elect a single voter that has become a follower meanwhile', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.core.campaign();
     const alone = bench.take();
@@ -129,13 +132,13 @@ describe('a save', () => {
   });
 });
 
-describe('a leader hears from its host', () => {
+describe('transport reports', () => {
   const sentTo = (bench: Bench, node: string): unknown[] =>
     ofKind(bench.settle(), 'append')
       .filter(({ to }) => to === node)
       .map(({ prevIndex, entries }) => [prevIndex, entries.length]);
 
-  it('that a link is gone, and sends again what may be lost with it', () => {
+  it('resends entries that may have been lost with a connection', () => {
     const bench = settledLeader();
     bench.propose();
 
@@ -149,7 +152,7 @@ describe('a leader hears from its host', () => {
   it.each([
     [true, 6],
     [false, 1],
-  ])('whether a snapshot has arrived: %s', (arrived, next) => {
+  ])('resumes probing after a snapshot transfer (succeeded: %s)', (arrived, next) => {
     const snapshot: SnapshotMeta = { index: 5, term: 1, voters };
     const bench = new Bench({ snapshot });
     bench.lead('b');
@@ -168,7 +171,7 @@ describe('a leader hears from its host', () => {
 });
 
 describe('messages of another term or role', () => {
-  it('a vote of a later term does not count in this one', () => {
+  it('does not count a vote from a later term', () => {
     const bench = new Bench();
     bench.campaign();
 
@@ -177,7 +180,7 @@ describe('messages of another term or role', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 5]);
   });
 
-  it('one who has stepped down takes no leave of removed members', () => {
+  it('does not notify removed members after stepping down', () => {
     const bench = settledLeader();
     bench.proposeMembership('remove', 'c');
     bench.acknowledge('b', 2);
@@ -188,7 +191,7 @@ describe('messages of another term or role', () => {
   });
 });
 
-it('a membership change is pending until it is applied itself', () => {
+it('keeps a membership change pending until that entry is applied', () => {
   const bench = settledLeader();
   bench.propose();
   bench.proposeMembership('add', 'd');
@@ -201,7 +204,7 @@ it('a membership change is pending until it is applied itself', () => {
   expect(pending).toEqual([3, undefined]);
 });
 
-it('the status tells all indices apart', () => {
+it('reports each index separately in its status', () => {
   const snapshot: SnapshotMeta = { index: 20, term: 2, voters };
   const bench = new Bench({ snapshot, log: [3, 3, 3], config: { maxCommittedBytes: 1 } });
   bench.lead('b');
@@ -232,7 +235,7 @@ it.each([
   [9, 48, 2],
   [2, 99, 3],
 ])(
-  'a log that keeps %s entries and %s bytes of them begins with entry %s',
+  'compacts to a tail of at most %s entries and %s bytes, starting at entry %s',
   (count, bytes, firstIndex) => {
     const bench = new Bench({ log: [1, 1, 2, 2, 3], commit: 4 });
     bench.settle();
@@ -245,7 +248,7 @@ it.each([
   },
 );
 
-it('a node is in the lease of a leader that it has just heard', () => {
+it('holds the leader lease for one election timeout after a heartbeat', () => {
   const bench = new Bench({ term: 1 });
   const before = bench.core.inLease;
   bench.step(heartbeat('b', 1));
@@ -255,7 +258,7 @@ it('a node is in the lease of a leader that it has just heard', () => {
   expect([before, after, bench.core.inLease]).toEqual([false, true, false]);
 });
 
-it('a node does not start with settings that make no sense', () => {
+it('throws on an invalid config', () => {
   const config = { ...defaultConfig, id: 'a', random: { next: () => 0 }, heartbeatTicks: 0 };
   const hardState = { term: 0, vote: undefined, commit: 0 };
   const start = () => new RaftNode(config, { hardState, snapshot: undefined, entries: [] });

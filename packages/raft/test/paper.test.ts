@@ -22,17 +22,20 @@ const stale: readonly Message[] = [
 ];
 
 describe('5.1 terms', () => {
-  it.each(['follower', 'candidate', 'leader'] as const)('a %s takes over a higher term', (role) => {
-    const bench = new Bench();
-    if (role !== 'follower') bench.core.campaign();
-    if (role === 'leader') bench.lead('b');
+  it.each(['follower', 'candidate', 'leader'] as const)(
+    'makes a %s adopt a higher term',
+    (role) => {
+      const bench = new Bench();
+      if (role !== 'follower') bench.core.campaign();
+      if (role === 'leader') bench.lead('b');
 
-    bench.step(append('c', 9, [0, 0], []));
+      bench.step(append('c', 9, [0, 0], []));
 
-    expect([bench.core.role, bench.core.term, bench.core.leader]).toEqual(['follower', 9, 'c']);
-  });
+      expect([bench.core.role, bench.core.term, bench.core.leader]).toEqual(['follower', 9, 'c']);
+    },
+  );
 
-  it.each(stale)('a $kind of an older term changes nothing', (message) => {
+  it.each(stale)('leaves the state unchanged on a $kind from an older term', (message) => {
     const bench = new Bench({ log: [2, 2] });
     const before = bench.core.status();
 
@@ -41,7 +44,7 @@ describe('5.1 terms', () => {
     expect(bench.core.status()).toEqual(before);
   });
 
-  it('a leader of an older term is told of the newer one', () => {
+  it('tells a leader of an older term about the current term', () => {
     const bench = new Bench({ term: 5 });
 
     const sent = bench.step(heartbeat('b', 3));
@@ -49,7 +52,7 @@ describe('5.1 terms', () => {
     expect(sent).toMatchObject([{ kind: 'appendReply', to: 'b', term: 5, accepted: false }]);
   });
 
-  it('a vote request of an older term is refused with the newer term', () => {
+  it('rejects a vote request from an older term with the current term', () => {
     const bench = new Bench({ term: 5 });
 
     const sent = bench.step(askVote('b', 3, [9, 3]));
@@ -59,13 +62,13 @@ describe('5.1 terms', () => {
 });
 
 describe('5.2 leader election', () => {
-  it('a member starts as a follower that knows no leader', () => {
+  it('starts as a follower without a leader', () => {
     const { core } = new Bench();
 
     expect([core.role, core.leader]).toEqual(['follower', undefined]);
   });
 
-  it('a leader sends a heartbeat to every other member each interval', () => {
+  it('sends a heartbeat to every follower at each interval', () => {
     const bench = new Bench({ config: { heartbeatTicks: 3 } });
     bench.lead('b');
 
@@ -75,7 +78,7 @@ describe('5.2 leader election', () => {
     expect([early.length, due.map(({ to }) => to)]).toEqual([0, ['b', 'c']]);
   });
 
-  it('a follower that hears nothing votes for itself in a new term and asks the others', () => {
+  it('starts a new term, votes for itself and requests votes after a timeout', () => {
     const bench = new Bench({ term: 4 });
 
     bench.tickUntil(() => bench.core.role === 'candidate');
@@ -85,7 +88,7 @@ describe('5.2 leader election', () => {
     expect(sent.map(({ to, term }) => `${to} ${term}`)).toEqual(['b 5', 'c 5']);
   });
 
-  it('a follower that hears its leader stays one', () => {
+  it('stays a follower while heartbeats arrive', () => {
     const bench = new Bench({ term: 1 });
 
     for (let i = 0; i < 10; i += 1) {
@@ -96,7 +99,7 @@ describe('5.2 leader election', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 1]);
   });
 
-  it('time-outs lie between one and two election times, all of them, and differ', () => {
+  it('spreads election timeouts evenly over [T, 2T)', () => {
     const seen = new Map<number, number>();
     const bench = new Bench({ config: { random: seededPrng(7) } });
     for (let i = 0; i < 1_000; i += 1) {
@@ -123,18 +126,21 @@ describe('5.2 leader election', () => {
     [5, 1, 2, 'candidate'],
     [5, 2, 2, 'leader'],
     [5, 1, 3, 'follower'],
-  ] as const)('of %i members, %i more votes and %i refusals make a %s', (size, yes, no, role) => {
-    const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
-    const bench = new Bench({ voters });
-    bench.campaign();
-    const replies = voters.slice(1, 1 + yes + no).map((id, i) => grant(id, 1, i < yes));
+  ] as const)(
+    'tallies votes among %i members: %i grants and %i rejections make a %s',
+    (size, yes, no, role) => {
+      const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
+      const bench = new Bench({ voters });
+      bench.campaign();
+      const replies = voters.slice(1, 1 + yes + no).map((id, i) => grant(id, 1, i < yes));
 
-    for (const reply of replies.reverse()) bench.step(reply);
+      for (const reply of replies.reverse()) bench.step(reply);
 
-    expect(bench.core.role).toBe(role);
-  });
+      expect(bench.core.role).toBe(role);
+    },
+  );
 
-  it('a vote that is repeated, or comes from a stranger, counts once or not at all', () => {
+  it('counts a repeated vote once, and ignores votes from non-members', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'] });
     bench.campaign();
 
@@ -143,7 +149,7 @@ describe('5.2 leader election', () => {
     expect(bench.core.role).toBe('candidate');
   });
 
-  it('a member votes for the first that asks in a term, and for nobody else', () => {
+  it('votes only for the first candidate in a term', () => {
     const bench = new Bench({ term: 1 });
 
     const answers = ['b', 'c', 'b'].flatMap((from) => bench.step(askVote(from, 2, [0, 0])));
@@ -151,7 +157,7 @@ describe('5.2 leader election', () => {
     expect(ofKind(answers, 'voteReply').map(({ granted }) => granted)).toEqual([true, false, true]);
   });
 
-  it('a vote is durable before it is told, and still known after a restart', () => {
+  it('persists a vote before replying, and remembers it after a restart', () => {
     const bench = new Bench({ term: 1 });
 
     const ready = bench.stepUnsaved(askVote('b', 2, [0, 0]));
@@ -163,7 +169,7 @@ describe('5.2 leader election', () => {
   });
 
   it.each([append('b', 1, [0, 0], []), heartbeat('b', 1)])(
-    'a candidate that hears a leader of its term follows it ($kind)',
+    'makes a candidate follow a leader of the same term ($kind)',
     (message) => {
       const bench = new Bench();
       bench.campaign();
@@ -174,7 +180,7 @@ describe('5.2 leader election', () => {
     },
   );
 
-  it('a candidate whose time runs out starts another term', () => {
+  it('starts another term when an election times out', () => {
     const bench = new Bench();
     bench.campaign();
 
@@ -185,7 +191,7 @@ describe('5.2 leader election', () => {
 });
 
 describe('5.3 log replication', () => {
-  it('a leader appends a command and sends it with the entry before', () => {
+  it('sends a new command with the index and term of the previous entry', () => {
     const bench = new Bench({ log: [1] });
     bench.lead('b');
     bench.acknowledge('b', 2);
@@ -206,17 +212,20 @@ describe('5.3 log replication', () => {
     [4, 2, true],
     [5, 1, false],
     [5, 2, true],
-  ])('of %i members, the leader and %i more that hold an entry: committed %s', (size, n, done) => {
-    const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
-    const bench = new Bench({ voters });
-    bench.lead(...voters.slice(1));
+  ])(
+    'commits by majority (members: %i, followers with the entry: %i, committed: %s)',
+    (size, n, done) => {
+      const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size);
+      const bench = new Bench({ voters });
+      bench.lead(...voters.slice(1));
 
-    for (const from of voters.slice(1, 1 + n)) bench.acknowledge(from, 1);
+      for (const from of voters.slice(1, 1 + n)) bench.acknowledge(from, 1);
 
-    expect(bench.core.commit).toBe(done ? 1 : 0);
-  });
+      expect(bench.core.commit).toBe(done ? 1 : 0);
+    },
+  );
 
-  it('a leader counts its own entry only when it is durable', () => {
+  it("counts the leader's own copy of an entry only once it is durable", () => {
     const bench = new Bench();
     bench.campaign();
     const ready = bench.stepUnsaved(grant('b', 1));
@@ -228,7 +237,7 @@ describe('5.3 log replication', () => {
     expect([before, bench.core.commit]).toEqual([0, 1]);
   });
 
-  it('a committed entry commits what is before it, and followers are told', () => {
+  it('commits all preceding entries along with an entry, and notifies followers', () => {
     const bench = new Bench({ log: [1, 1] });
     bench.lead('b');
 
@@ -238,7 +247,7 @@ describe('5.3 log replication', () => {
     expect(ofKind(sent, 'heartbeat')).toMatchObject([{ to: 'b', commit: 3 }]);
   });
 
-  it('a follower applies what its leader has committed, in order', () => {
+  it('makes a follower apply committed entries in order', () => {
     const bench = new Bench({ term: 1 });
 
     bench.step(append('b', 1, [0, 0], [1, 1, 1], 2));
@@ -246,7 +255,7 @@ describe('5.3 log replication', () => {
     expect(bench.applied).toEqual([1, 2]);
   });
 
-  it('a follower commits no further than the message verified', () => {
+  it("caps a follower's commit index at the last entry that the append verified", () => {
     const bench = new Bench({ log: [1, 1, 1, 1] });
 
     bench.step(append('b', 2, [1, 1], [1], 4));
@@ -254,7 +263,7 @@ describe('5.3 log replication', () => {
     expect(bench.core.commit).toBe(2);
   });
 
-  it('a follower acknowledges no further than the message verified', () => {
+  it('acknowledges only up to the last entry that the append verified', () => {
     const bench = new Bench({ log: [1, 1, 1, 1] });
 
     const sent = bench.step(append('b', 2, [1, 1], [1]));
@@ -262,7 +271,7 @@ describe('5.3 log replication', () => {
     expect(sent).toMatchObject([{ accepted: true, index: 2 }]);
   });
 
-  it('a heartbeat tells nobody of more than it is known to hold', () => {
+  it("caps the commit index in a heartbeat at the follower's match index", () => {
     const bench = new Bench();
     bench.lead('b');
     bench.acknowledge('b', 1);
@@ -272,7 +281,7 @@ describe('5.3 log replication', () => {
     expect(sent.map(({ to, commit }) => `${to} ${commit}`)).toEqual(['b 1', 'c 0']);
   });
 
-  it('an acknowledgement waits until the entries are durable', () => {
+  it('acknowledges entries only once they are durable', () => {
     const bench = new Bench({ term: 1 });
 
     const ready = bench.stepUnsaved(append('b', 1, [0, 0], [1], 1));
@@ -295,34 +304,40 @@ describe('5.3 log replication', () => {
     ],
     [[1, 1, 2, 2], [0, 0], [3], [3]],
     [[1, 1], [2, 1], [], [1, 1]],
-  ] as const)('a log %j that gets, after %j, %j becomes %j', (log, prev, terms, becomes) => {
-    const bench = new Bench({ log, term: 3 });
+  ] as const)(
+    'updates log %j, given previous entry %j and terms %j, to %j',
+    (log, prev, terms, becomes) => {
+      const bench = new Bench({ log, term: 3 });
 
-    const sent = bench.step(append('b', 3, prev, terms));
-    bench.core.step(heartbeat('b', 3, becomes.length));
-    bench.settle();
+      const sent = bench.step(append('b', 3, prev, terms));
+      bench.core.step(heartbeat('b', 3, becomes.length));
+      bench.settle();
 
-    expect(sent).toMatchObject([{ accepted: true, index: prev[0] + terms.length }]);
-    expect(bench.core.status().lastIndex).toBe(becomes.length);
-    expect(bench.appliedTerms).toEqual(becomes);
-  });
+      expect(sent).toMatchObject([{ accepted: true, index: prev[0] + terms.length }]);
+      expect(bench.core.status().lastIndex).toBe(becomes.length);
+      expect(bench.appliedTerms).toEqual(becomes);
+    },
+  );
 
   it.each([
     [[1], [2, 1], 1, 1],
     [[1, 1], [2, 2], 2, 1],
     [[1, 1, 2, 2, 2], [5, 1], 2, 1],
     [[], [4, 2], 0, 0],
-  ] as const)('a log %j refuses what follows %j and hints at %i of term %i', (log, prev, i, t) => {
-    const bench = new Bench({ log, term: 3 });
+  ] as const)(
+    'rejects an append to log %j after %j, hinting at index %i of term %i',
+    (log, prev, i, t) => {
+      const bench = new Bench({ log, term: 3 });
 
-    const sent = bench.step(append('b', 3, prev, [3]));
+      const sent = bench.step(append('b', 3, prev, [3]));
 
-    expect(sent).toMatchObject([
-      { accepted: false, index: prev[0], hintIndex: i, hintTerm: t, term: 3 },
-    ]);
-  });
+      expect(sent).toMatchObject([
+        { accepted: false, index: prev[0], hintIndex: i, hintTerm: t, term: 3 },
+      ]);
+    },
+  );
 
-  it('a leader skips a whole term for each refusal', () => {
+  it('skips a whole term on each rejection', () => {
     const bench = new Bench({ log: [1, 1, 1, 4, 4, 4, 4] });
     bench.lead('b');
     const hint = { hintIndex: 6, hintTerm: 2 };
@@ -333,7 +348,7 @@ describe('5.3 log replication', () => {
     expect(sent).toMatchObject([{ to: 'b', prevIndex: 3, prevTerm: 1 }]);
   });
 
-  it('a delayed, shorter append does not cut the log', () => {
+  it('does not truncate the log for a delayed, shorter append', () => {
     const bench = new Bench({ term: 1 });
     bench.step(append('b', 1, [0, 0], [1, 1, 1]));
 
@@ -343,7 +358,7 @@ describe('5.3 log replication', () => {
     expect(bench.core.status().lastIndex).toBe(3);
   });
 
-  it('acknowledgements that leave together keep the highest index', () => {
+  it('merges queued acknowledgments into the one with the highest index', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [0, 0], [1, 1, 1]));
     bench.core.step(append('b', 1, [0, 0], [1]));
@@ -353,7 +368,7 @@ describe('5.3 log replication', () => {
     expect(sent).toMatchObject([{ kind: 'appendReply', accepted: true, index: 3 }]);
   });
 
-  it('a leader drops an append of its own term', () => {
+  it('makes a leader drop an append from its own term', () => {
     const bench = new Bench();
     bench.lead('b');
 
@@ -379,15 +394,18 @@ describe('5.4 safety', () => {
     [[2], [1, 1], false],
     [[2], [9, 1], false],
     [[], [0, 0], true],
-  ] as const)('a log %j against one that ends at %j: vote %s', (log, last, granted) => {
-    const bench = new Bench({ log, term: 3 });
+  ] as const)(
+    "compares log %j with a candidate's last entry %j (granted: %s)",
+    (log, last, granted) => {
+      const bench = new Bench({ log, term: 3 });
 
-    const sent = bench.step(askVote('b', 4, last));
+      const sent = bench.step(askVote('b', 4, last));
 
-    expect(sent).toMatchObject([{ kind: 'voteReply', term: 4, granted }]);
-  });
+      expect(sent).toMatchObject([{ kind: 'voteReply', term: 4, granted }]);
+    },
+  );
 
-  it('entries that are not durable yet count for the comparison', () => {
+  it('includes unsaved entries when comparing logs', () => {
     const bench = new Bench({ term: 1, config: { checkQuorum: false } });
     bench.stepUnsaved(append('b', 1, [0, 0], [1, 1]));
 
@@ -396,7 +414,7 @@ describe('5.4 safety', () => {
     expect(bench.take().messagesAfterSave).toMatchObject([{ kind: 'voteReply', granted: false }]);
   });
 
-  it('5.4.2, figure 8: entries of older terms are not committed by counting', () => {
+  it('does not commit entries from older terms by counting replicas (5.4.2, figure 8)', () => {
     const bench = new Bench({ log: [1, 2], term: 3, voters: ['a', 'b', 'c', 'd', 'e'] });
     bench.lead('b', 'c');
 
@@ -409,7 +427,7 @@ describe('5.4 safety', () => {
     expect([counted, bench.core.commit]).toEqual([0, 3]);
   });
 
-  it('nobody overwrites what is committed: the process ends instead', () => {
+  it('throws if the leader commits an entry that this member has lost', () => {
     const bench = new Bench({ log: [1, 1], commit: 2 });
 
     const lost = () => bench.core.step(heartbeat('b', 2, 3));
@@ -419,7 +437,7 @@ describe('5.4 safety', () => {
 });
 
 describe('5.5 crashes', () => {
-  it('a member goes on with the term, vote, log and commit index of its disk', () => {
+  it('recovers the term, vote, log and commit index from disk', () => {
     const { core } = new Bench({ log: [1, 1, 2], term: 4, vote: 'c', commit: 2 });
 
     expect(core.status()).toMatchObject({
@@ -431,7 +449,7 @@ describe('5.5 crashes', () => {
     });
   });
 
-  it('what was committed before a crash is applied again', () => {
+  it('applies committed entries again after a crash', () => {
     const bench = new Bench({ log: [1, 1, 2], commit: 2 });
 
     bench.settle();
@@ -444,7 +462,7 @@ describe('7 log compaction', () => {
   const meta = { index: 5, term: 2, voters: ['a', 'b', 'd'] };
   const install = { kind: 'snapshot', from: 'b', to: 'a', term: 3, meta } as const;
 
-  it('a snapshot replaces a log that does not hold its last entry', () => {
+  it("replaces a log that lacks the snapshot's last entry", () => {
     const bench = new Bench({ log: [1, 1, 1], term: 3 });
 
     const sent = bench.step(install);
@@ -460,7 +478,7 @@ describe('7 log compaction', () => {
     });
   });
 
-  it('entries behind it stay when the log holds its last entry', () => {
+  it("keeps later entries if the log contains the snapshot's last entry", () => {
     const bench = new Bench({ log: [1, 1, 1, 2, 2, 2, 2], term: 3 });
 
     const sent = bench.step(install);
@@ -470,7 +488,7 @@ describe('7 log compaction', () => {
     expect(bench.core.status()).toMatchObject({ lastIndex: 7, commit: 5, applied: 5 });
   });
 
-  it('an old snapshot changes nothing', () => {
+  it('ignores a stale snapshot', () => {
     const bench = new Bench({ log: [1, 1, 1, 2, 2, 2], term: 3, commit: 6 });
 
     const sent = bench.step(install);
@@ -479,7 +497,7 @@ describe('7 log compaction', () => {
     expect(bench.core.status()).toMatchObject({ lastIndex: 6, commit: 6 });
   });
 
-  it('the acknowledgement of a snapshot waits until it is durable', () => {
+  it('acknowledges a snapshot only once it is durable', () => {
     const bench = new Bench({ term: 3 });
 
     const ready = bench.stepUnsaved(install);
@@ -487,7 +505,7 @@ describe('7 log compaction', () => {
     expect([ready.messages.length, ready.messagesAfterSave.length]).toEqual([0, 1]);
   });
 
-  it('a leader sends its snapshot to who needs entries that are gone', () => {
+  it('sends a snapshot to a follower that needs compacted entries', () => {
     const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
     const bench = new Bench({ snapshot, term: 2 });
     bench.lead('b');
@@ -498,7 +516,7 @@ describe('7 log compaction', () => {
     expect(ofKind(sent, 'snapshot')).toMatchObject([{ to: 'c', meta: { index: 5 } }]);
   });
 
-  it('compaction keeps what is not applied, whatever it is asked', () => {
+  it('never compacts past the snapshot, regardless of keepFrom', () => {
     const bench = new Bench({ log: [1, 1, 1, 1], commit: 3 });
     bench.settle();
 
@@ -509,7 +527,7 @@ describe('7 log compaction', () => {
 });
 
 describe('8 client interaction', () => {
-  it('a proposal is refused with the name of the leader', () => {
+  it('rejects a proposal on a follower and names the leader', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
 
@@ -518,7 +536,7 @@ describe('8 client interaction', () => {
     expect(answer).toEqual({ ok: false, reason: 'not-leader', leader: 'b' });
   });
 
-  it('a new leader appends an empty entry of its term', () => {
+  it('appends an empty entry when it becomes leader', () => {
     const bench = new Bench({ log: [1] });
 
     const sent = ofKind(bench.lead('b'), 'append');

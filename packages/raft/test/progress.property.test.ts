@@ -51,8 +51,8 @@ function apply(progress: Progress, step: Step): void {
   }
 }
 
-describe('the progress of a follower', () => {
-  it('match only grows, next stays above it, the window holds', () => {
+describe('Progress', () => {
+  it('never lowers match, keeps next above match, and respects the in-flight limit', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const progress = new Progress(10, window);
@@ -70,7 +70,7 @@ describe('the progress of a follower', () => {
     );
   });
 
-  it('a follower that answers heartbeats, and whose snapshot ended, is never stuck', () => {
+  it('always resumes once the snapshot has finished and heartbeat replies arrive', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const progress = new Progress(10, window);
@@ -85,7 +85,7 @@ describe('the progress of a follower', () => {
     );
   });
 
-  it('an acknowledgement frees what it covers and no more', () => {
+  it('frees only the messages that an acknowledgment covers', () => {
     const progress = new Progress(1, window);
     progress.accepted(0);
     for (const last of [1, 2, 3]) progress.sent(last, 10);
@@ -96,7 +96,7 @@ describe('the progress of a follower', () => {
     expect([full, progress.paused, progress.status().inflight]).toEqual([true, false, 1]);
   });
 
-  it('a stale refusal changes nothing', () => {
+  it('ignores a stale rejection', () => {
     const progress = new Progress(5, window);
     progress.accepted(4);
     progress.sent(6, 10);
@@ -106,7 +106,7 @@ describe('the progress of a follower', () => {
     expect([changed, progress.state, progress.next]).toEqual([false, 'replicate', 7]);
   });
 
-  it('a snapshot that arrived counts when the follower itself says so', () => {
+  it('advances match for a snapshot only when the follower acknowledges it', () => {
     const progress = new Progress(5, window);
     progress.snapshotSent(20);
 

@@ -36,35 +36,29 @@ const shown = (progress: Progress) => {
   return [state, match, next, inflight, progress.paused];
 };
 
-describe('a follower', () => {
+describe('Progress', () => {
   const waits = true;
   const goesOn = false;
 
   it.each([
-    ['is probed', probed, ['probe', 0, 8, 0, waits]],
-    ['is followed', followed, ['replicate', 5, 10, 2, goesOn]],
-    ['has a full window', full, ['replicate', 5, 11, 3, waits]],
-    ['gets a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('%s', (_, make, expected) => {
+    ['probing', probed, ['probe', 0, 8, 0, waits]],
+    ['replicating', followed, ['replicate', 5, 10, 2, goesOn]],
+    ['the window is full', full, ['replicate', 5, 11, 3, waits]],
+    ['sending a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
+  ])('reports its state while %s', (_, make, expected) => {
     expect(shown(make())).toEqual(expected);
   });
 
   it.each([
-    ['that is probed: all is known', probed, 7, true, ['replicate', 7, 8, 0, goesOn]],
-    [
-      'that is followed: what it covers has arrived',
-      followed,
-      7,
-      true,
-      ['replicate', 7, 10, 1, goesOn],
-    ],
-    ['of a part of a message', followed, 6, true, ['replicate', 6, 10, 2, goesOn]],
+    ['of a probe', probed, 7, true, ['replicate', 7, 8, 0, goesOn]],
+    ['of one in-flight message', followed, 7, true, ['replicate', 7, 10, 1, goesOn]],
+    ['of part of a message', followed, 6, true, ['replicate', 6, 10, 2, goesOn]],
     ['of more than was sent', followed, 12, true, ['replicate', 12, 13, 0, goesOn]],
-    ['that comes late', followed, 3, false, ['replicate', 5, 10, 2, goesOn]],
-    ['that says nothing new', followed, 5, false, ['replicate', 5, 10, 2, goesOn]],
+    ['that is stale', followed, 3, false, ['replicate', 5, 10, 2, goesOn]],
+    ['that is a duplicate', followed, 5, false, ['replicate', 5, 10, 2, goesOn]],
     ['of entries before the snapshot', installing, 19, true, ['snapshot', 19, 20, 0, waits]],
     ['of the snapshot', installing, 20, true, ['replicate', 20, 21, 0, goesOn]],
-  ])('accepts: an answer %s', (_, make, index, news, expected) => {
+  ])('handles an acknowledgment %s', (_, make, index, news, expected) => {
     const progress = make();
 
     expect(progress.accepted(index)).toBe(news);
@@ -72,15 +66,50 @@ describe('a follower', () => {
   });
 
   it.each([
-    ['with a hint', probed, 7, 3, true, ['probe', 0, 4, 0, goesOn]],
-    ['with a hint behind it', probed, 7, 9, true, ['probe', 0, 7, 0, goesOn]],
-    ['an older probe', probed, 6, 3, false, ['probe', 0, 8, 0, waits]],
-    ['what was sent on trust', followed, 9, 6, true, ['probe', 5, 7, 0, goesOn]],
-    ['that with a hint behind it', followed, 7, 9, true, ['probe', 5, 7, 0, goesOn]],
-    ['that with a hint at what it holds', followed, 9, 2, true, ['probe', 5, 6, 0, goesOn]],
-    ['what it has accepted since', followed, 5, 3, false, ['replicate', 5, 10, 2, goesOn]],
-    ['an append from before the snapshot', installing, 5, 3, false, ['snapshot', 5, 6, 0, waits]],
-  ])('refuses %s', (_, make, index, nextProbe, counts, expected) => {
+    ['of a probe, with a hint', probed, 7, 3, true, ['probe', 0, 4, 0, goesOn]],
+    [
+      'of a probe, with a hint past the rejected index',
+      probed,
+      7,
+      9,
+      true,
+      ['probe', 0, 7, 0, goesOn],
+    ],
+    ['of an older probe', probed, 6, 3, false, ['probe', 0, 8, 0, waits]],
+    ['of a pipelined append', followed, 9, 6, true, ['probe', 5, 7, 0, goesOn]],
+    [
+      'of a pipelined append, with a hint past the rejected index',
+      followed,
+      7,
+      9,
+      true,
+      ['probe', 5, 7, 0, goesOn],
+    ],
+    [
+      'of a pipelined append, with a hint below match',
+      followed,
+      9,
+      2,
+      true,
+      ['probe', 5, 6, 0, goesOn],
+    ],
+    [
+      'of an index that has since been acknowledged',
+      followed,
+      5,
+      3,
+      false,
+      ['replicate', 5, 10, 2, goesOn],
+    ],
+    [
+      'of an append sent before the snapshot',
+      installing,
+      5,
+      3,
+      false,
+      ['snapshot', 5, 6, 0, waits],
+    ],
+  ])('handles a rejection %s', (_, make, index, nextProbe, counts, expected) => {
     const progress = make();
 
     expect(progress.refused(index, nextProbe)).toBe(counts);
@@ -88,11 +117,11 @@ describe('a follower', () => {
   });
 
   it.each([
-    ['another probe', probed, ['probe', 0, 8, 0, goesOn]],
-    ['nothing more while the window has room', followed, ['replicate', 5, 10, 2, goesOn]],
-    ['room for one message in a full window', full, ['replicate', 5, 11, 2, goesOn]],
-    ['nothing more while it gets a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('that answers a heartbeat gets %s', (_, make, expected) => {
+    ['allows another probe', probed, ['probe', 0, 8, 0, goesOn]],
+    ['leaves a window with free slots unchanged', followed, ['replicate', 5, 10, 2, goesOn]],
+    ['frees one slot in a full window', full, ['replicate', 5, 11, 2, goesOn]],
+    ['stays paused during a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
+  ])('%s on a heartbeat reply', (_, make, expected) => {
     const progress = make();
     const before = progress.status().recentlyActive;
 
@@ -103,10 +132,10 @@ describe('a follower', () => {
   });
 
   it.each([
-    ['goes on waiting for the answer', probed, ['probe', 0, 8, 0, waits]],
-    ['is asked where it stands', followed, ['probe', 5, 6, 0, goesOn]],
-    ['goes on waiting for the snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('whose connection is lost %s', (_, make, expected) => {
+    ['keeps waiting for the probe reply', probed, ['probe', 0, 8, 0, waits]],
+    ['falls back to probing', followed, ['probe', 5, 6, 0, goesOn]],
+    ['keeps waiting for the snapshot', installing, ['snapshot', 5, 6, 0, waits]],
+  ])('%s when the connection is lost', (_, make, expected) => {
     const progress = make();
 
     progress.unreachable();
@@ -116,10 +145,15 @@ describe('a follower', () => {
 
   // Sending stays paused until the follower replies to the snapshot or to a heartbeat.
   it.each([
-    ['arrived: it is probed behind it', installing, true, ['probe', 5, 21, 0, waits]],
-    ['failed: it is probed where it stood', installing, false, ['probe', 5, 6, 0, waits]],
-    ['ended too late to mean something', followed, false, ['replicate', 5, 10, 2, goesOn]],
-  ])('whose snapshot %s', (_, make, arrived, expected) => {
+    ['probes after the snapshot if it was delivered', installing, true, ['probe', 5, 21, 0, waits]],
+    [
+      'probes at the old position if the snapshot failed',
+      installing,
+      false,
+      ['probe', 5, 6, 0, waits],
+    ],
+    ['ignores a stale snapshot result', followed, false, ['replicate', 5, 10, 2, goesOn]],
+  ])('%s', (_, make, arrived, expected) => {
     const progress = make();
 
     progress.snapshotEnded(arrived);
@@ -128,7 +162,7 @@ describe('a follower', () => {
   });
 });
 
-it('a probe without entries waits for its answer, too', () => {
+it('pauses after a probe without entries', () => {
   const progress = new Progress(8, window);
   const before = progress.paused;
 
@@ -137,8 +171,8 @@ it('a probe without entries waits for its answer, too', () => {
   expect([before, progress.paused]).toEqual([false, true]);
 });
 
-describe('the bytes on their way', () => {
-  it('count no more when the connection is lost', () => {
+describe('in-flight bytes', () => {
+  it('resets the count when the connection is lost', () => {
     const progress = new Progress(1, window);
     progress.accepted(0);
     progress.sent(1, 99);
@@ -153,7 +187,7 @@ describe('the bytes on their way', () => {
   it.each([
     [49, false],
     [50, true],
-  ])('are those that were not answered, and %i more', (bytes, paused) => {
+  ])('counts only unacknowledged bytes when %i more are sent', (bytes, paused) => {
     const progress = new Progress(1, window);
     progress.accepted(0);
     progress.sent(1, 50);

@@ -22,8 +22,8 @@ function ones(bits: number): number {
 
 const majoritiesOf = Array.from({ length: 8 }, (_, size) => majorities(size));
 
-describe(`quorum arithmetic agrees with trying every subset (seed ${seed})`, () => {
-  it(`what a majority has reached, ${configurations} configurations`, () => {
+describe(`quorum arithmetic versus brute force (seed ${seed})`, () => {
+  it(`computes the majority index for ${configurations} configurations`, () => {
     const prng = seededPrng(seed);
     for (let n = 0; n < configurations; n += 1) {
       const matches = Array.from({ length: prng.below(8) }, () => prng.below(6));
@@ -40,7 +40,7 @@ describe(`quorum arithmetic agrees with trying every subset (seed ${seed})`, () 
     }
   });
 
-  it(`how a vote stands, ${configurations} configurations`, () => {
+  it(`tallies the votes for ${configurations} configurations`, () => {
     const prng = seededPrng(seed).fork('votes');
     const results = new Set<string>();
     for (let n = 0; n < configurations; n += 1) {
@@ -64,7 +64,7 @@ describe(`quorum arithmetic agrees with trying every subset (seed ${seed})`, () 
     expect([...results].sort()).toEqual(['lost', 'open', 'won']);
   });
 
-  it('two majorities of one size always meet, and so do those of neighbouring sizes', () => {
+  it('makes any two majorities overlap, also across cluster sizes that differ by one', () => {
     for (let size = 1; size < 100; size += 1) {
       expect(2 * majorityOf(size)).toBeGreaterThan(size);
       expect(majorityOf(size) + majorityOf(size + 1)).toBeGreaterThan(size + 1);

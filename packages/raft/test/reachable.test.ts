@@ -10,8 +10,8 @@ function told(bench: Bench, ...nodes: readonly string[]): unknown[] {
   return bench.settle();
 }
 
-describe('a member that has just connected', () => {
-  it('hears from the leader without waiting for a tick', () => {
+describe('a new connection to a peer', () => {
+  it('makes the leader send a heartbeat without waiting for a tick', () => {
     const bench = new Bench();
     bench.lead('b');
 
@@ -20,26 +20,29 @@ describe('a member that has just connected', () => {
     ]);
   });
 
-  it.each([true, false])('is asked for its vote unless it has answered, pre-vote %s', (preVote) => {
-    const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'], config: { preVote } });
-    bench.campaign();
-    bench.step({ ...grant('b', 1), preVote } as ReturnType<typeof grant>);
+  it.each([true, false])(
+    'resends the vote request unless the peer has replied (preVote: %s)',
+    (preVote) => {
+      const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'], config: { preVote } });
+      bench.campaign();
+      bench.step({ ...grant('b', 1), preVote } as ReturnType<typeof grant>);
 
-    expect(told(bench, 'a', 'b', 'c', 'stranger')).toEqual([
-      {
-        kind: 'voteRequest',
-        from: 'a',
-        to: 'c',
-        term: 1,
-        preVote,
-        transfer: false,
-        lastIndex: 0,
-        lastTerm: 0,
-      },
-    ]);
-  });
+      expect(told(bench, 'a', 'b', 'c', 'stranger')).toEqual([
+        {
+          kind: 'voteRequest',
+          from: 'a',
+          to: 'c',
+          term: 1,
+          preVote,
+          transfer: false,
+          lastIndex: 0,
+          lastTerm: 0,
+        },
+      ]);
+    },
+  );
 
-  it('waits for the turn of a member that has asked in vain for long, which then asks all anew', () => {
+  it('makes a stalled pre-candidate wait for its rank delay, then request all pre-votes again', () => {
     const bench = new Bench({
       config: { preVote: true, quickJitterMs: 0 },
       voters: ['0', 'a', 'b'],
@@ -49,7 +52,7 @@ describe('a member that has just connected', () => {
 
     expect(told(bench, '0', 'b')).toEqual([]);
     const wake = bench.readys.flatMap((ready) => ready.wake ?? []).at(-1);
-    expect(wake?.afterMs, 'the second by rank').toBe(defaultConfig.quickRankMs);
+    expect(wake?.afterMs, 'delay for the second rank').toBe(defaultConfig.quickRankMs);
     bench.core.wake(wake?.token ?? 0);
     expect(bench.settle()).toMatchObject([
       { kind: 'voteRequest', to: '0', preVote: true },
@@ -57,7 +60,7 @@ describe('a member that has just connected', () => {
     ]);
   });
 
-  it('hears nothing from a follower', () => {
+  it('makes a follower send nothing', () => {
     expect(told(new Bench(), 'b', 'c')).toEqual([]);
   });
 });

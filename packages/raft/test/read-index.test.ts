@@ -15,8 +15,8 @@ function roundOf(sent: Parameters<typeof ofKind>[0]): number {
   return Math.max(0, ...ofKind(sent, 'heartbeat').map(({ readRound }) => readRound));
 }
 
-describe('a read', () => {
-  it('is answered from the commit index on, though a change is pending', () => {
+describe('ReadIndex', () => {
+  it('returns the commit index while a membership change is pending', () => {
     const bench = settledLeader({ log: [1, 1, 1, 1] });
     bench.proposeMembership('update', 'b');
     bench.core.requestRead(7);
@@ -26,7 +26,7 @@ describe('a read', () => {
     expect(bench.reads).toEqual([{ id: 7, index: 5 }]);
   });
 
-  it('of a lone voter is answered from the commit index on, though a change is on its way to the disk', () => {
+  it('returns the commit index on a single voter while a membership change is being saved', () => {
     const bench = settledLeader({ voters: ['a'], log: [1, 1, 1, 1] });
     bench.core.proposeMembership(change('update', 'a'));
     bench.core.requestRead(7);
@@ -34,7 +34,7 @@ describe('a read', () => {
     expect(bench.take().reads).toEqual([{ id: 7, index: 5 }]);
   });
 
-  it('is answered once when the last other voter goes, whether that was asked or not', () => {
+  it('confirms outstanding and waiting reads once when the last other voter is removed', () => {
     const bench = settledLeader({ voters: ['a', 'b'] });
     bench.proposeMembership('remove', 'b');
     bench.propose();
@@ -51,13 +51,13 @@ describe('a read', () => {
     ]);
   });
 
-  it('is the only reason for a heartbeat to ask about a round', () => {
+  it('sends no read round in heartbeats when no read is pending', () => {
     const bench = settledLeader({ config: { commitDelayMs: 7 } });
 
     expect(roundOf(bench.tick(1))).toBe(0);
   });
 
-  it('that came too early fails once, also when the same member leads again', () => {
+  it('fails a postponed read only once, even if the member becomes leader again', () => {
     const bench = new Bench({ log: [1] });
     bench.lead('b');
     bench.core.requestRead(1);
@@ -71,7 +71,7 @@ describe('a read', () => {
     expect([bench.failedReads, bench.reads]).toEqual([[{ id: 1 }], []]);
   });
 
-  it('does not wait for a change of an earlier leader that is committed and not applied yet', () => {
+  it("does not wait for an earlier leader's membership change that is committed but not applied", () => {
     const bench = new Bench({ term: 1 });
     const [entry] = append('b', 1, [0, 0], [1]).entries;
     const entries = [{ ...entry!, kind: 'membership', change: change('update', 'b') } as const];
@@ -87,8 +87,8 @@ describe('a read', () => {
   });
 });
 
-describe('a leader that is removed', () => {
-  it('of two has the other one confirm its last reads', () => {
+describe('a removed leader', () => {
+  it('needs the remaining voter to confirm its last reads in a two-voter cluster', () => {
     const bench = settledLeader({ voters: ['a', 'b'] });
     bench.proposeMembership('remove', 'a');
     bench.core.requestRead(7);
@@ -100,7 +100,7 @@ describe('a leader that is removed', () => {
     expect([early, bench.reads]).toEqual([[], [{ id: 7, index: 2 }]]);
   });
 
-  it('leaves when a majority of those who stay has heard of it, not before', () => {
+  it('steps down only once a majority of the remaining voters has confirmed its removal', () => {
     const bench = settledLeader({ voters: ['a', 'b', 'c', 'd'] });
     bench.proposeMembership('remove', 'a');
     bench.acknowledge('b', 2);
@@ -115,10 +115,10 @@ describe('a leader that is removed', () => {
   });
 });
 
-describe('a member that asks for a read, where that confirms it', () => {
+describe('askerConfirms', () => {
   const config = { askerConfirms: true };
 
-  it('is a majority of three with its leader: no round goes out', () => {
+  it('skips the heartbeat round if the requester and the leader form a majority', () => {
     const bench = settledLeader({ config });
     bench.core.requestRead(7, 'b');
 
@@ -127,11 +127,11 @@ describe('a member that asks for a read, where that confirms it', () => {
   });
 
   it.each([
-    ['is one of five', { config, voters: ['a', 'b', 'c', 'd', 'e'] }, 'b'],
-    ['does not vote', { config }, 'z'],
+    ['is one of five voters', { config, voters: ['a', 'b', 'c', 'd', 'e'] }, 'b'],
+    ['is not a voter', { config }, 'z'],
     ['is the leader itself', { config }, 'a'],
-    ['has a host that promises nothing', {}, 'b'],
-  ])('waits for a round if it %s', (_why, options, asker) => {
+    ['is a voter but the option is off', {}, 'b'],
+  ])('needs a heartbeat round if the requester %s', (_why, options, asker) => {
     const bench = settledLeader(options);
     bench.core.requestRead(7, asker);
 
@@ -139,7 +139,7 @@ describe('a member that asks for a read, where that confirms it', () => {
     expect(bench.reads).toEqual([]);
   });
 
-  it('waits for an entry of the term', () => {
+  it('still waits for an entry of the current term to commit', () => {
     const bench = new Bench({ config, log: [1], term: 1 });
     bench.lead('b');
     bench.core.requestRead(7, 'b');

@@ -10,8 +10,8 @@ import { tell } from './scenario/script.js';
 const folder = join(import.meta.dirname, 'scenarios');
 const stories = readdirSync(folder).filter((name) => name.endsWith('.txt'));
 
-describe('the core does as told in', () => {
-  it.each(stories)('scenarios/%s', (name) => {
+describe('golden scenarios', () => {
+  it.each(stories)('matches scenarios/%s', (name) => {
     const path = join(folder, name);
     const told = readFileSync(path, 'utf8');
 
@@ -21,11 +21,11 @@ describe('the core does as told in', () => {
     else expect(now).toBe(told);
   });
 
-  it('at least fifteen stories', () => {
+  it('finds at least fifteen scenario files', () => {
     expect(stories.length).toBeGreaterThanOrEqual(15);
   });
 
-  it('a command that does not exist is an error', () => {
-    expect(() => tell('cluster n1=\nfly n1\n----\n')).toThrow(/there is no command fly/);
+  it('throws on an unknown command', () => {
+    expect(() => tell('cluster n1=\nfly n1\n----\n')).toThrow(/unknown command fly/);
   });
 });

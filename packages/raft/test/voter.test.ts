@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import type { Message } from '../src/index.js';
 import { Bench, append, askVote, grant, heartbeat, ofKind, preGrant } from './support/bench.js';
 
-describe('a vote', () => {
-  it('is refused to who asks in the term of a leader that is known', () => {
+describe('voting', () => {
+  it('rejects a candidate in a term that already has a known leader', () => {
     const bench = new Bench({ term: 1 });
     bench.step(heartbeat('b', 1));
 
@@ -14,7 +14,7 @@ describe('a vote', () => {
     expect(sent).toMatchObject([{ kind: 'voteReply', granted: false }]);
   });
 
-  it('gives the one who got it an election time-out to win', () => {
+  it('gives the candidate a full election timeout after granting its vote', () => {
     const bench = new Bench({ term: 1, config: { random: { next: () => 0 } } });
     bench.tick(9);
 
@@ -24,7 +24,7 @@ describe('a vote', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['follower', 2]);
   });
 
-  it('counts as it was first given', () => {
+  it('counts only the first reply from each voter', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'] });
     bench.campaign();
 
@@ -35,7 +35,7 @@ describe('a vote', () => {
     expect(bench.core.role).toBe('leader');
   });
 
-  it('that comes late is no pre-vote', () => {
+  it('does not count a late vote as a pre-vote', () => {
     const bench = new Bench({ config: { preVote: true, random: { next: () => 0 } } });
     bench.campaign();
     bench.step(preGrant('b', 1));
@@ -47,8 +47,8 @@ describe('a vote', () => {
   });
 });
 
-describe('a pre-vote', () => {
-  it('counts in the round in which it was asked for', () => {
+describe('pre-votes', () => {
+  it('does not count a pre-vote from an earlier round', () => {
     const voters = ['a', 'b', 'c', 'd', 'e'];
     const bench = new Bench({ voters, config: { preVote: true } });
     bench.campaign();
@@ -60,7 +60,7 @@ describe('a pre-vote', () => {
     expect(bench.core.role).toBe('preCandidate');
   });
 
-  it('for the present term is refused by who has voted in it', () => {
+  it('rejects a pre-vote for the current term after voting in it', () => {
     const bench = new Bench({ term: 2, vote: 'b' });
 
     const sent = bench.step(askVote('c', 2, [0, 0], { preVote: true }));
@@ -68,7 +68,7 @@ describe('a pre-vote', () => {
     expect(sent).toMatchObject([{ kind: 'voteReply', preVote: true, granted: false }]);
   });
 
-  it('is answered before the disk has answered', () => {
+  it('replies to a pre-vote without waiting for pending saves', () => {
     const bench = new Bench({ term: 1 });
     bench.stepUnsaved(append('b', 1, [0, 0], [1]));
     bench.core.tick();
@@ -80,11 +80,11 @@ describe('a pre-vote', () => {
   });
 });
 
-describe('the lease of a leader', () => {
+describe('leader lease', () => {
   it.each([
     [9, false],
     [10, true],
-  ])('after %i silent ticks it is over: %s', (ticks, granted) => {
+  ])('lasts one election timeout (silent ticks: %i, expired: %s)', (ticks, granted) => {
     const bench = new Bench({ term: 1, config: { random: { next: () => 0.9 } } });
     bench.step(heartbeat('b', 1));
     bench.tick(ticks);
@@ -94,7 +94,7 @@ describe('the lease of a leader', () => {
     expect(ofKind(sent, 'voteReply').map((reply) => reply.granted)).toEqual(granted ? [true] : []);
   });
 
-  it('holds with pre-votes alone', () => {
+  it('applies with PreVote even if CheckQuorum is disabled', () => {
     const bench = new Bench({ term: 1, config: { preVote: true, checkQuorum: false } });
     bench.step(heartbeat('b', 1));
 
@@ -102,8 +102,8 @@ describe('the lease of a leader', () => {
   });
 });
 
-describe('acknowledgements that wait for the disk', () => {
-  it('to leaders of two terms stay two', () => {
+describe('acknowledgments waiting for a save', () => {
+  it('are not merged across leaders of different terms', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [0, 0], [1, 1]));
     bench.core.step(append('c', 2, [0, 0], [1]));
@@ -114,7 +114,7 @@ describe('acknowledgements that wait for the disk', () => {
     ]);
   });
 
-  it('to one who leads again later stay two, as well', () => {
+  it('are not merged across terms of the same leader', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [0, 0], [1, 1]));
     bench.core.step(append('b', 3, [0, 0], [1, 1, 3]));
@@ -122,7 +122,7 @@ describe('acknowledgements that wait for the disk', () => {
     expect(ofKind(bench.settle(), 'appendReply').map(({ term }) => term)).toEqual([1, 3]);
   });
 
-  it('leave as the newest one, which says most', () => {
+  it('are merged into the one with the highest index', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [0, 0], [1]));
     bench.core.step(append('b', 1, [1, 1], [1, 1]));
@@ -130,7 +130,7 @@ describe('acknowledgements that wait for the disk', () => {
     expect(bench.settle()).toMatchObject([{ kind: 'appendReply', accepted: true, index: 3 }]);
   });
 
-  it('do not replace a refusal', () => {
+  it('do not replace an earlier rejection', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [7, 1], [1]));
     bench.core.step(
@@ -148,7 +148,7 @@ describe('acknowledgements that wait for the disk', () => {
     ]);
   });
 
-  it('do not take a refusal along', () => {
+  it('do not absorb a later rejection', () => {
     const bench = new Bench({ term: 1 });
     bench.core.step(append('b', 1, [0, 0], [1]));
     bench.core.step(append('b', 1, [7, 1], [1]));
@@ -160,7 +160,7 @@ describe('acknowledgements that wait for the disk', () => {
   });
 });
 
-describe('a quick election', () => {
+describe('fast election', () => {
   /** Creates a follower of b that has been told that b's process is gone. */
   function left(voters = ['a', 'b', 'c', 'd', 'e']): { bench: Bench; wake: () => void } {
     const bench = new Bench({ term: 1, voters });
@@ -177,7 +177,7 @@ describe('a quick election', () => {
   const preVoteGranted = (bench: Bench): boolean | undefined =>
     ofKind(bench.step(askVote('d', 9, [9, 9], { preVote: true })), 'voteReply')[0]?.granted;
 
-  it('leaves who got the vote the time to win', () => {
+  it('rejects pre-votes while the candidate that it voted for may still win', () => {
     const { bench, wake } = left();
     const before = preVoteGranted(bench);
 
@@ -189,7 +189,7 @@ describe('a quick election', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['candidate', 3]);
   });
 
-  it('is not begun anew while votes are on their way', () => {
+  it('does not restart while real votes are outstanding', () => {
     const { bench, wake } = left();
 
     wake();
@@ -198,7 +198,7 @@ describe('a quick election', () => {
     expect([bench.core.role, bench.core.term]).toEqual(['candidate', 2]);
   });
 
-  it('counts the vote of the lost one if it is back', () => {
+  it('counts the vote of the lost leader if it comes back', () => {
     const { bench, wake } = left();
     wake();
 
@@ -209,7 +209,7 @@ describe('a quick election', () => {
     expect(bench.core.role).toBe('leader');
   });
 
-  it('is over when a leader comes: a later candidate grants pre-votes like others', () => {
+  it('ends when a leader appears, so that a later candidate grants pre-votes as usual', () => {
     const { bench } = left();
     bench.step(heartbeat('c', 2));
     bench.campaign();
@@ -217,7 +217,7 @@ describe('a quick election', () => {
     expect([bench.core.role, preVoteGranted(bench)]).toEqual(['candidate', true]);
   });
 
-  it('is over when it is won, too', () => {
+  it('ends when this member wins the election', () => {
     const { bench, wake } = left(['a', 'b', 'c']);
     wake();
     bench.step(grant('c', 2));
@@ -227,7 +227,7 @@ describe('a quick election', () => {
     expect([bench.core.role, preVoteGranted(bench)]).toEqual(['candidate', true]);
   });
 
-  it('has wakes of its own: an old one starts nothing', () => {
+  it('ignores a wake-up from an earlier fast election', () => {
     const { bench } = left();
     const old = bench.readys.findLast((ready) => ready.wake !== undefined)!.wake!.token;
     bench.step(heartbeat('b', 1));
@@ -241,7 +241,7 @@ describe('a quick election', () => {
 });
 
 describe('a candidate', () => {
-  it('asks for the term behind its own', () => {
+  it('requests votes for the next term', () => {
     const sent = new Bench({ term: 7 }).campaign();
 
     expect(sent).toMatchObject([
@@ -250,7 +250,7 @@ describe('a candidate', () => {
     ]);
   });
 
-  it('that hears of a higher term waits for an election time-out', () => {
+  it('waits a full election timeout after learning of a higher term', () => {
     const bench = new Bench({ config: { random: { next: () => 0 } } });
     bench.campaign();
     bench.tick(9);
@@ -265,15 +265,15 @@ describe('a candidate', () => {
 it.each<Message>([
   { kind: 'heartbeatReply', from: 'b', to: 'a', term: 1, readRound: 0 },
   { kind: 'timeoutNow', from: 'b', to: 'a', term: 1 },
-])('a $kind of an older term has no answer', (message) => {
+])('does not reply to a $kind from an older term', (message) => {
   expect(new Bench({ term: 5 }).step(message)).toEqual([]);
 });
 
-describe('a link that comes back', () => {
+describe('a restored connection', () => {
   const wakes = (bench: Bench): number =>
     bench.readys.filter((ready) => ready.wake !== undefined).length;
 
-  it('is no reason for a follower to begin an election', () => {
+  it('does not make a follower start an election', () => {
     const bench = new Bench();
     bench.tick(5);
 
@@ -283,7 +283,7 @@ describe('a link that comes back', () => {
     expect(wakes(bench)).toBe(0);
   });
 
-  it('counts once, and only to a voter', () => {
+  it('starts one fast election, and only if the peer is a voter', () => {
     const bench = new Bench({ config: { preVote: true } });
     bench.campaign();
     bench.core.tick();

@@ -29,7 +29,7 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bu
     });
     request.on('error', reject);
     request.on('close', () => {
-      if (!request.complete) reject(new Error('the client went away'));
+      if (!request.complete) reject(new Error('the client disconnected'));
     });
   });
 }

@@ -12,14 +12,14 @@ function bodyOf(chunks: readonly Buffer[], isEnded: boolean): Promise<Buffer | u
   return body;
 }
 
-it('a body is collected up to its limit', async () => {
+it('returns a body up to the limit, and undefined for a larger one', async () => {
   const [ab, cd, e] = [Buffer.from('ab'), Buffer.from('cd'), Buffer.from('e')];
 
   expect(await bodyOf([ab, cd], true)).toEqual(Buffer.from('abcd'));
   expect(await bodyOf([ab, cd, e], true)).toBeUndefined();
 });
 
-it('a body that never ends is refused, and not read any further', async () => {
+it('gives up on an endless body and stops reading it', async () => {
   const request = new PassThrough();
   const body = readBody(request as unknown as IncomingMessage, 4);
   for (const chunk of Array<Buffer>(70).fill(Buffer.alloc(2 ** 20))) request.write(chunk);

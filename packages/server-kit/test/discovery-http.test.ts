@@ -63,8 +63,8 @@ function proxyTo(port: () => number, asked: string[]): Server {
   return server;
 }
 
-describe.runIf(opensslFound)('a discovery service with https', () => {
-  it('is reached at an IPv6 address that its certificate names', async () => {
+describe.runIf(opensslFound)('discovery over https', () => {
+  it('connects to an IPv6 address that the certificate covers', async () => {
     const ca = makeAuthority(temporaryDirectory());
     const pair = ca.issue('v6', { san: 'IP:::1' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
@@ -79,7 +79,7 @@ describe.runIf(opensslFound)('a discovery service with https', () => {
     expect(answer).toMatchObject({ status: 200, body: 'hello' });
   });
 
-  it('is reached through a proxy with user and password', async () => {
+  it('tunnels through a proxy that requires a user and password', async () => {
     const ca = makeAuthority(temporaryDirectory());
     const pair = ca.issue('node', { san: 'DNS:discovery.test' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
@@ -98,8 +98,8 @@ describe.runIf(opensslFound)('a discovery service with https', () => {
   });
 });
 
-describe('a discovery proxy', () => {
-  it('gets user and password with plain requests, and without a scheme', async () => {
+describe('discovery through a proxy', () => {
+  it('sends credentials with http requests, also if the proxy setting has no scheme', async () => {
     const asked: string[] = [];
     await using proxy = await listen(proxyTo(() => 0, asked));
 
@@ -112,29 +112,32 @@ describe('a discovery proxy', () => {
     expect(asked).toEqual(['GET http://discovery.test/T']);
   });
 
-  it.each(['http', 'https'])('that wants a password is told as such for %s', async (scheme) => {
-    await using proxy = await listen(proxyTo(() => 0, []));
-    const options = { ...plain, proxy: `127.0.0.1:${proxy.port}` };
+  it.each(['http', 'https'])(
+    'explains that the proxy requires a password for an %s request',
+    async (scheme) => {
+      await using proxy = await listen(proxyTo(() => 0, []));
+      const options = { ...plain, proxy: `127.0.0.1:${proxy.port}` };
 
-    const asked = discoveryExchange(options, get(`${scheme}://discovery.test/T`));
+      const asked = discoveryExchange(options, get(`${scheme}://discovery.test/T`));
 
-    await expect(asked).rejects.toThrow(
-      /^the proxy responded with status 407 to the request for discovery.test(:443)?\. Specify its user and/,
-    );
-  });
+      await expect(asked).rejects.toThrow(
+        /^the proxy responded with status 407 to the request for discovery.test(:443)?\. Specify its user and/,
+      );
+    },
+  );
 });
 
-describe('a redirect of discovery', () => {
+describe('discovery redirects', () => {
   // Only URLs are compared here. No request is sent, whatever the check returns.
   it.each([
     'http://169.254.169.254/latest/meta-data',
     'http://2852039166/latest',
     'http://[::ffff:169.254.169.254]/',
-  ])('may not lead to %s', (location) => {
+  ])('rejects a redirect to %s', (location) => {
     expect(isAllowedRedirect(new URL('http://127.0.0.1/T'), new URL(location))).toBe(false);
   });
 
-  it('is followed to a name, and not to a file', async () => {
+  it('follows a redirect to a host name, but not to a file URL', async () => {
     await using server = await listen(
       createServer(({ url, headers }, response) => {
         const port = headers.host?.split(':')[1] ?? '';

@@ -13,7 +13,7 @@ describe('-log-package-levels', () => {
       { a: 'error', b: 'warn', c: 'info', d: 'info', e: 'debug', f: 'debug' },
     ],
     ['a=INFO,a=DEBUG', { a: 'debug' }],
-  ])('"%s" sets %j', (text, wanted) => {
+  ])('parses "%s" as %j', (text, wanted) => {
     const { levels, warning } = parsePackageLevels(text);
 
     expect(Object.fromEntries(levels)).toEqual(wanted);
@@ -28,7 +28,7 @@ describe('-log-package-levels', () => {
     ['a=LOUD', "couldn't parse log level LOUD"],
     ['a=info', "couldn't parse log level info"],
     ['a=', "couldn't parse log level "],
-  ])('"%s" sets nothing: %s', (text, why) => {
+  ])('ignores "%s" with the warning: %s', (text, why) => {
     expect(parsePackageLevels(text)).toEqual({
       levels: new Map(),
       warning: `couldn't parse log level string: ${why}, continuing with default levels`,
@@ -36,8 +36,8 @@ describe('-log-package-levels', () => {
   });
 });
 
-describe('the levels of a process', () => {
-  it('are one for all, and another for a package that has its own', () => {
+describe('LogLevels', () => {
+  it('uses the default level unless a package has its own', () => {
     const levels = new LogLevels(
       'info',
       new Map([
@@ -52,7 +52,7 @@ describe('the levels of a process', () => {
     expect(levels.isOn('wal', 'warn')).toBe(false);
   });
 
-  it('take * for all others', () => {
+  it('applies the level of * to all other packages', () => {
     const levels = new LogLevels(
       'info',
       new Map([
@@ -65,7 +65,7 @@ describe('the levels of a process', () => {
     expect(levels.isOn('wal', 'debug')).toBe(true);
   });
 
-  it('are the same for all after one was set while the process runs', () => {
+  it('uses one level for all packages after setAll()', () => {
     const levels = new LogLevels('info', new Map([['wal', 'error']]));
 
     levels.setAll('debug');

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { UrlError, listenAddress, parseInitialCluster, parseUrl, parseUrls } from '../src/urls.js';
 
-describe('a URL', () => {
+describe('parseUrl', () => {
   it.each([
     ['http://127.0.0.1:2379', 'http://127.0.0.1:2379'],
     ['HTTP://Host:1', 'http://Host:1'],
     ['https://[::1]:65535', 'https://[::1]:65535'],
-  ])('%s is taken as %s', (text, url) => {
+  ])('parses %s as %s', (text, url) => {
     expect(parseUrl(text)).toBe(url);
   });
 
@@ -21,7 +21,7 @@ describe('a URL', () => {
     ['http://%zz:1', 'URL address does not have the form "host:port": http://%zz:1'],
     ['http://me@a:1', 'URL address does not have the form "host:port": http://me@a:1'],
     ['http://a:1/x', 'URL must not contain a path: http://a:1/x'],
-  ])('%s is refused: E_URL', (text, message) => {
+  ])('rejects %s with E_URL', (text, message) => {
     const attempt = (): string => parseUrl(text);
 
     expect(attempt).toThrow(UrlError);
@@ -29,18 +29,18 @@ describe('a URL', () => {
   });
 });
 
-describe('a list of URLs', () => {
-  it('is sorted, and blanks around do not count', () => {
+describe('parseUrls', () => {
+  it('trims and sorts the URLs', () => {
     expect(parseUrls(' http://b:1 , http://a:1')).toEqual(['http://a:1', 'http://b:1']);
   });
 
-  it.each(['', ' , '])('%j is none', (text) => {
+  it.each(['', ' , '])('rejects the empty list %j', (text) => {
     expect(() => parseUrls(text)).toThrow('no valid URLs given');
   });
 });
 
-describe('an initial cluster', () => {
-  it('gathers the URLs of one name, sorted', () => {
+describe('parseInitialCluster', () => {
+  it('groups and sorts the URLs of each name', () => {
     const cluster = parseInitialCluster('b=http://b:2,a=http://a:1, b=http://b:1,');
 
     expect([...cluster]).toEqual([
@@ -49,17 +49,17 @@ describe('an initial cluster', () => {
     ]);
   });
 
-  it.each(['http://a:1', 'a=', 'a=x'])('%j is refused', (text) => {
+  it.each(['http://a:1', 'a=', 'a=x'])('rejects %j', (text) => {
     expect(() => parseInitialCluster(text)).toThrow(UrlError);
   });
 });
 
-describe('an address to listen on', () => {
+describe('parseListenAddress', () => {
   it.each([
     ['http://[::1]:80', { host: '::1', port: 80, secure: false }],
     ['http://localhost:0', { host: 'localhost', port: 0, secure: false }],
     ['https://0.0.0.0:443', { host: '0.0.0.0', port: 443, secure: true }],
-  ])('of %s', (url, address) => {
+  ])('parses %s', (url, address) => {
     expect(listenAddress(url)).toEqual(address);
   });
 });

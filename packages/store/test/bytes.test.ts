@@ -12,7 +12,7 @@ function readerOf(bytes: Uint8Array): ByteReader {
 }
 
 describe('ByteWriter and ByteReader', () => {
-  it('carry integers up to 2^53 - 1, floats, ids and texts', () => {
+  it('round-trips integers up to 2^53 - 1, floats, IDs and strings', () => {
     const value = fc.record({
       integer: fc.maxSafeNat(),
       float: fc.double({ noNaN: true }),
@@ -46,7 +46,7 @@ describe('ByteWriter and ByteReader', () => {
     );
   });
 
-  it('carry long texts where there is no Buffer', async () => {
+  it("round-trips long strings without Node's Buffer", async () => {
     const text = '\0\u00ff and more than sixteen bytes';
     vi.resetModules();
     vi.stubGlobal('Buffer', undefined);
@@ -61,20 +61,20 @@ describe('ByteWriter and ByteReader', () => {
 
   it.each([
     ['an integer above 2^53', [255, 255, 255, 255, 255, 255, 255, 127], 'too large'],
-    ['an integer that goes on and on', [255, 255, 255, 255, 255, 255, 255, 255], 'does not end'],
-    ['an integer that is cut off', [255], 'truncated'],
-  ])('refuse %s', (_name, bytes, reason) => {
+    ['an unterminated integer', [255, 255, 255, 255, 255, 255, 255, 255], 'does not end'],
+    ['a truncated integer', [255], 'truncated'],
+  ])('rejects %s', (_name, bytes, reason) => {
     expect(() => readerOf(Uint8Array.from(bytes)).integer()).toThrow(reason);
   });
 
-  it('refuse a string longer than what is there', () => {
+  it('rejects a truncated or invalid string', () => {
     expect(() => readerOf(Uint8Array.from([200, 1, 97])).utf8()).toThrow('truncated');
     expect(() => readerOf(Uint8Array.from([1, 0xff])).utf8()).toThrow('not UTF-8');
   });
 });
 
 describe('crc32', () => {
-  it('has the known check value', () => {
+  it('matches the standard check value', () => {
     expect(crc32(Buffer.from('123456789'), 0, 9)).toBe(0xcbf43926);
     expect(crc32(Buffer.from(''), 0, 0)).toBe(0);
     expect(crc32(Buffer.from('xx123456789x'), 2, 11)).toBe(0xcbf43926);

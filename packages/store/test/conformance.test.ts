@@ -8,8 +8,8 @@ import { runStory } from './conformance/script.js';
 const folder = join(import.meta.dirname, 'conformance');
 const stories = readdirSync(folder).filter((name) => name.endsWith('.txt'));
 
-describe('the store answers as told in', () => {
-  it.each(stories)('conformance/%s', (name) => {
+describe('conformance scripts', () => {
+  it.each(stories)('matches conformance/%s', (name) => {
     const path = join(folder, name);
     const told = readFileSync(path, 'utf8');
 
@@ -19,7 +19,7 @@ describe('the store answers as told in', () => {
     else expect(answered).toBe(told);
   });
 
-  it('at least one story for each command', () => {
+  it('finds at least ten scripts', () => {
     expect(stories.length).toBeGreaterThanOrEqual(10);
   });
 });

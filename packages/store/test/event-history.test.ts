@@ -24,7 +24,7 @@ function filled(capacity: number, from: number, to: number): EventHistory {
 }
 
 describe('EventHistory', () => {
-  it('starts empty with nothing too old to ask for', () => {
+  it('starts empty, with no index too old to watch', () => {
     const history = new EventHistory(3);
     expect([history.isEmpty, history.oldestIndex, history.lastIndex]).toEqual([true, 1, 0]);
     expect(history.at(1)).toBeUndefined();
@@ -39,7 +39,7 @@ describe('EventHistory', () => {
     [4, 100, 102],
     [4, 100, 117],
     [1, 1, 9],
-  ])('of %d places holds the newest of %d to %d', (capacity, from, to) => {
+  ])('keeps at most the newest %d of events %d to %d', (capacity, from, to) => {
     const history = filled(capacity, from, to);
     const oldest = Math.max(from, to - capacity + 1);
     const expected = Array.from({ length: to - oldest + 1 }, (_, at) => oldest + at);
@@ -50,7 +50,7 @@ describe('EventHistory', () => {
     expect([history.at(oldest - 1), history.at(to + 1)]).toEqual([undefined, undefined]);
   });
 
-  it.each([0, -1, 1.5, NaN])('refuses a size of %d', (size) => {
+  it.each([0, -1, 1.5, NaN])('rejects a capacity of %d', (size) => {
     expect(() => new EventHistory(size)).toThrow(RangeError);
   });
 });

@@ -28,11 +28,11 @@ describe('cleanPath', () => {
     ['/.hidden/..b/c..', '/.hidden/..b/c..'],
     ['/a/...', '/a/...'],
     ['/a b/ü/😀', '/a b/ü/😀'],
-  ])('makes %j to %j', (given, clean) => {
+  ])('cleans %j to %j', (given, clean) => {
     expect(cleanPath(given)).toBe(clean);
   });
 
-  it('leaves what is clean as it is, for any mix of segments', () => {
+  it('is idempotent and removes all empty and dot segments', () => {
     const segment = fc.constantFrom('', '.', '..', 'a', 'b.c', '.d', 'ü');
     fc.assert(
       fc.property(fc.array(segment), (segments) => {
@@ -45,8 +45,8 @@ describe('cleanPath', () => {
   });
 });
 
-describe('parts of a path', () => {
-  it('parent and name put together give the path', () => {
+describe('path helpers', () => {
+  it('splits a path into a parent and a name that rejoin to the same path', () => {
     for (const path of ['/a', '/a/b', '/1/ü/c d']) {
       expect(childKey(parentPath(path), lastName(path))).toBe(path);
     }
@@ -55,7 +55,7 @@ describe('parts of a path', () => {
     expect(segmentsOf('/')).toEqual([]);
   });
 
-  it('a name is hidden if it starts with an underscore', () => {
+  it('treats a name as hidden if it starts with an underscore', () => {
     expect([isHiddenName('_a'), isHiddenName('a_'), isHiddenName('')]).toEqual([
       true,
       false,
@@ -65,7 +65,7 @@ describe('parts of a path', () => {
 });
 
 describe('compareNames', () => {
-  it('orders as the bytes of UTF-8 do', () => {
+  it('orders names by their UTF-8 bytes', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (left, right) => {
         const byBytes = Buffer.compare(Buffer.from(left), Buffer.from(right));
@@ -74,14 +74,14 @@ describe('compareNames', () => {
     );
   });
 
-  it('puts U+FF5E before U+1F600, which UTF-16 does not', () => {
+  it('puts U+FF5E before U+1F600, unlike UTF-16 order', () => {
     expect(compareNames('\uff5e', '\u{1f600}')).toBeLessThan(0);
     expect(['\uff5e', '\u{1f600}'].sort()).toEqual(['\u{1f600}', '\uff5e']);
   });
 });
 
-describe('ownCopy', () => {
-  it('equals its original at any length', () => {
+describe('detachString', () => {
+  it('returns an equal string at any length', () => {
     for (const length of [0, 1, 12, 13, 100, 1024, 1025, 5000]) {
       const text = 'aé😀'.repeat(length).slice(0, length);
       expect(ownCopy(text)).toBe(text);

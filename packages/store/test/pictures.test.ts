@@ -11,8 +11,8 @@ function files(count: number): TreeNode[] {
   );
 }
 
-describe('pictures of a tree', () => {
-  it('keep what changes once for all, up to a limit: then the oldest is lost', () => {
+describe('read views', () => {
+  it('saves each changed node once for all views, and evicts the oldest views past the limit', () => {
     const pictures = new Pictures(5_000);
     const lost: string[] = [];
     pictures.begin(() => lost.push('first'));
@@ -29,7 +29,7 @@ describe('pictures of a tree', () => {
     third.end();
   });
 
-  it('are not lost for what was kept before, nor if they do not say how', () => {
+  it('does not evict a view for bytes saved before it opened, or a view without onLost', () => {
     const pictures = new Pictures(5_000);
     const lost: string[] = [];
     const snapshot = pictures.begin();
@@ -42,7 +42,7 @@ describe('pictures of a tree', () => {
     expect(lost).toEqual([]);
   });
 
-  it('tell what a node was when they began', () => {
+  it("returns a node's content as of the time each view was opened", () => {
     const pictures = new Pictures(5_000);
     const [node] = files(1) as [TreeNode];
     const first = pictures.begin();

@@ -24,8 +24,8 @@ function loaded(content: Partial<PlainContent>): Store {
   return store;
 }
 
-describe('plain content', () => {
-  it('keeps indexes and expirations, and passes over the namespaces', () => {
+describe('Store.load', () => {
+  it('preserves indexes and expirations, and skips the namespace directories', () => {
     const nodes = [
       node('/', undefined, 0),
       node('/1', undefined, 0),
@@ -44,10 +44,10 @@ describe('plain content', () => {
   });
 
   it.each([
-    ['that follow each other', events(4), [2, 3, 4]],
-    ['behind a hole', events(4).filter((event) => event.storeIndex !== 3), [4]],
-    ['that end too early', events(3), []],
-  ])('takes over the events %s', (_which, given, expected) => {
+    ['all consecutive events', events(4), [2, 3, 4]],
+    ['only the events after a gap', events(4).filter((event) => event.storeIndex !== 3), [4]],
+    ['no events if they end before the store index', events(3), []],
+  ])('imports %s', (_which, given, expected) => {
     const store = loaded({ events: given });
 
     const heard: number[] = [];
@@ -65,8 +65,8 @@ describe('plain content', () => {
 
   it.each([
     ['has no parent directory', [node('/1/a/b', 'x', 1)], '/1/a/b has no parent directory'],
-    ['there twice', [node('/1/a', 'x', 1), node('/1/a', 'y', 1)], '/1/a appears twice'],
-  ])('refuses a node that is %s', (_what, nodes, message) => {
+    ['appears twice', [node('/1/a', 'x', 1), node('/1/a', 'y', 1)], '/1/a appears twice'],
+  ])('rejects a node that %s', (_what, nodes, message) => {
     expect(() => loaded({ nodes })).toThrow(message);
   });
 });

@@ -29,8 +29,8 @@ function restored(bytes: Iterable<Uint8Array>): Store {
   return store;
 }
 
-describe('a snapshot', () => {
-  it('carries everything: tree, index, expirations, history, counters', () => {
+describe('snapshots', () => {
+  it('preserves the tree, index, expirations, history and counters', () => {
     const store = sample();
     const copy = restored(snapshotOf(store));
 
@@ -49,13 +49,13 @@ describe('a snapshot', () => {
     expect(copy.expire(1e6)).toEqual(store.expire(1e6));
   });
 
-  it('of an empty store is one, too', () => {
+  it('round-trips an empty store', () => {
     expect(restored(snapshotOf(new Store({ namespaces }))).hash()).toBe(
       new Store({ namespaces }).hash(),
     );
   });
 
-  it('may be cut into chunks anywhere', () => {
+  it('restores from chunks split at any position', () => {
     const store = sample();
     const bytes = joined(snapshotOf(store));
     fc.assert(
@@ -68,7 +68,7 @@ describe('a snapshot', () => {
     );
   });
 
-  it.each([0, 1, 100, 1e9])('comes in chunks of about %d bytes, none of them empty', (maxBytes) => {
+  it.each([0, 1, 100, 1e9])('writes nonempty chunks of about %d bytes', (maxBytes) => {
     const store = sample();
     const chunks = snapshotOf(store, maxBytes);
 
@@ -76,7 +76,7 @@ describe('a snapshot', () => {
     expect(restored(chunks).hash()).toBe(store.hash());
   });
 
-  it('passes over what changed since, in bounded slices', () => {
+  it('skips nodes created after the start, with bounded work per chunk', () => {
     const store = new Store();
     store.apply(set('/n/first'));
     const snapshot = store.beginSnapshot();
@@ -87,7 +87,7 @@ describe('a snapshot', () => {
     expect(restored(chunks).index).toBe(1);
   });
 
-  it('is the picture of its beginning although everything changes meanwhile', () => {
+  it('captures the state at its start despite concurrent changes', () => {
     const store = new Store({ namespaces });
     for (let number = 0; number < 3_000; number += 1) {
       store.apply(set(`/1/d${number % 30}/k${number}`, `v${number}`, number % 7 ? undefined : 1e9));
@@ -112,7 +112,7 @@ describe('a snapshot', () => {
     expect(restored(snapshotOf(store, 5_000)).hash()).toBe(store.hash());
   });
 
-  it('may begin while a large removal still has work to do', () => {
+  it('can start while the cleanup of a large removal is pending', () => {
     const store = new Store({ namespaces });
     const count = 5_000;
     for (let i = 0; i < count; i += 1) store.apply(set(`/1/d/${i % 3}/k${i}`, 'v', 1e9 + i));
@@ -133,7 +133,7 @@ describe('a snapshot', () => {
     expect(copy.hash()).toBe(store.hash());
   });
 
-  it('goes on with the old content when the store is restored meanwhile', () => {
+  it('continues with the old content if the store is restored meanwhile', () => {
     const store = sample();
     const hash = store.hash();
     const snapshot = store.beginSnapshot();
@@ -149,7 +149,7 @@ describe('a snapshot', () => {
     expect(restored(second).hash()).toBe(store.hash());
   });
 
-  it('is the only one at a time until it ends or is cancelled', () => {
+  it('allows only one snapshot at a time, until it finishes or is canceled', () => {
     const store = sample();
     const first = store.beginSnapshot();
     expect(() => store.beginSnapshot()).toThrow(
@@ -182,11 +182,11 @@ describe('a damaged snapshot', () => {
     expect(store.apply(set('/1/present/x'))).toMatchObject({ error: { code: 104 } });
   }
 
-  it('is refused wherever it is cut off', () => {
+  it('is rejected if truncated at any position', () => {
     for (let end = 0; end < good.length; end += 1) expectRefused([good.subarray(0, end)]);
   });
 
-  it('is refused whichever bit is wrong', () => {
+  it('is rejected if a bit is flipped in any byte', () => {
     for (let at = 0; at < good.length; at += 1) {
       const bad = good.slice();
       bad[at] = (bad[at] ?? 0) ^ (1 << (at % 8));
@@ -195,17 +195,17 @@ describe('a damaged snapshot', () => {
   });
 
   it.each([
-    ['nothing at all', [], 'is truncated within its header'],
-    ['something else', [Buffer.from('{"not":"a snapshot"}')], 'no valid snapshot header'],
+    ['empty input', [], 'is truncated within its header'],
+    ['data in another format', [Buffer.from('{"not":"a snapshot"}')], 'no valid snapshot header'],
     ['a later version', [Uint8Array.from([...good.subarray(0, 8), 9])], 'version 9'],
-    ['more behind its end', [good, Uint8Array.of(0)], 'data after its end'],
-    ['a frame too few', snapshotOf(sample()).slice(0, -1), 'final record is missing'],
+    ['trailing data', [good, Uint8Array.of(0)], 'data after its end'],
+    ['a missing last frame', snapshotOf(sample()).slice(0, -1), 'final record is missing'],
     ['a missing frame of history', snapshotOf(sample(), 1).toSpliced(2, 1), 'gap'],
-  ])('is refused for %s', (_name, chunks, reason) => {
+  ])('is rejected for %s', (_name, chunks, reason) => {
     expectRefused(chunks, reason);
   });
 
-  it('has code E_SNAPSHOT_DAMAGED and says what to do', () => {
+  it('fails with E_SNAPSHOT_DAMAGED and suggests a fix', () => {
     expect(() => new Store().restore([])).toThrow(
       expect.objectContaining({
         code: 'E_SNAPSHOT_DAMAGED',
@@ -222,27 +222,31 @@ describe('a damaged snapshot', () => {
   const up = (levels: number): number[] => [3, levels, 0];
 
   it.each([
-    ['no head', [...end(0)], 'header is misplaced'],
-    ['two heads', [...head, ...head, ...end(0)], 'header is misplaced'],
+    ['a missing head record', [...end(0)], 'header is misplaced'],
+    ['two head records', [...head, ...head, ...end(0)], 'header is misplaced'],
     ['an unknown record', [...head, 77], 'unknown kind 77'],
     ['an unknown action', [...head, 2, 99], 'unknown action'],
-    ['a node twice', [...head, ...file('a'), ...file('a')], 'twice'],
+    ['a duplicate node', [...head, ...file('a'), ...file('a')], 'twice'],
     ['a file with children', [...head, ...file('a'), ...down('a')], 'has children'],
-    ['children before their file', [...head, ...down('a'), ...up(1), ...file('a')], 'has children'],
-    ['a directory without record', [...head, ...down('q'), ...file('a'), ...end(1)], 'missing'],
+    [
+      'a file that follows its children',
+      [...head, ...down('a'), ...up(1), ...file('a')],
+      'has children',
+    ],
+    ['a directory without a record', [...head, ...down('q'), ...file('a'), ...end(1)], 'missing'],
     ['an empty name', [...head, ...file('')], 'invalid name'],
     ['a slash in a name', [...head, ...file('a/b')], 'invalid name'],
-    ['an empty part in a key', [...head, ...down('')], 'invalid name'],
-    ['a way above the root', [...head, ...up(1)], 'above the root'],
+    ['an empty path segment', [...head, ...down('')], 'invalid name'],
+    ['a move above the root', [...head, ...up(1)], 'above the root'],
     ['wrong counts', [...head, ...file('a'), ...end(2)], 'counts'],
     ['an index without history', [1, 5, 0, ...end(0)], 'history'],
     ['records after the end', [...head, ...end(0), ...file('a')], 'after its end'],
-    ['a namespace of its own', [...head, 4, 0, 1, 49, 0, 0], 'twice'],
-  ])('is refused for %s', (_name, payload, reason) => {
+    ['a record for a namespace directory', [...head, 4, 0, 1, 49, 0, 0], 'twice'],
+  ])('is rejected for %s', (_name, payload, reason) => {
     expectRefused([good.subarray(0, 9), frame(payload)], reason);
   });
 
-  it('would be taken if only those frames were right', () => {
+  it('is accepted once the same hand-built records are valid', () => {
     const payload = [...head, ...down('1'), ...file('a'), ...end(1)];
     const store = restored([good.subarray(0, 9), frame(payload)]);
 

@@ -80,8 +80,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   ofKind(1, 'restart', {}),
 );
 
-describe('the store and the naive model', () => {
-  it('agree on every step of any sequence', () => {
+describe('Store against the naive model', () => {
+  it('agrees at every step of any command sequence', () => {
     const seed = Number(process.env['STORE_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
     console.info(`store model property: STORE_SEED=${seed}`);
 
@@ -206,7 +206,7 @@ class Pair {
     const reading = new Reading(result.listing);
     // A caller may read part of a listing before it decides to hold it.
     reading.read(from.length % 3);
-    result.listing.hold(() => assert.fail('it keeps next to nothing'));
+    result.listing.hold(() => assert.fail('a listing this small must not be evicted'));
     this.#listings.push({ reading, expected });
   }
 

@@ -6,7 +6,7 @@ const flat = { recursive: false, sorted: true };
 const whole = { recursive: true, sorted: true };
 
 describe('Store.stats', () => {
-  it('counts each kind of command by success and failure, reads and expiries too', () => {
+  it('counts successes and failures per command, as well as reads and expirations', () => {
     const store = new Store({ namespaces: ['/1'] });
     const content = { value: '', dir: false, expiration: undefined, refresh: false };
     const compare = { prevValue: 'no', prevIndex: 0 };
@@ -50,7 +50,7 @@ describe('Store.stats', () => {
     });
   });
 
-  it('survives a snapshot, but for the watchers', () => {
+  it('survives a snapshot, except for the watcher count', () => {
     const store = new Store();
     store.apply(set('/a'));
     store.get('/a', flat);
@@ -63,7 +63,7 @@ describe('Store.stats', () => {
 });
 
 describe('Store.hash', () => {
-  it('is the same for the same content, however a directory came to its children', () => {
+  it('does not depend on the order in which children were added', () => {
     const stores = [
       ['/1/a', '/1/b', '/1/c'],
       ['/1/c', '/1/b', '/1/a'],
@@ -78,7 +78,7 @@ describe('Store.hash', () => {
     expect(stores[0]?.hash()).toBe(stores[1]?.hash());
   });
 
-  it('differs by key, value, kind, expiration and each index', () => {
+  it('depends on keys, values, node kinds, expirations and indexes', () => {
     const contents = [
       [set('/a', 'x')],
       [set('/b', 'x')],
@@ -106,7 +106,7 @@ describe('Store.hash', () => {
     expect(new Set(hashes).size).toBe(contents.length);
   });
 
-  it('does not change by reading, refused commands or watching', () => {
+  it('is unaffected by reads, rejected commands and watches', () => {
     const store = new Store();
     store.apply(set('/a'));
     const before = store.hash();
@@ -119,7 +119,7 @@ describe('Store.hash', () => {
 });
 
 describe('Store', () => {
-  it('bears a key of 20,000 segments in every operation', () => {
+  it('handles a key with 20,000 segments in every operation', () => {
     const store = new Store({ namespaces: ['/1'] });
     const deep = `/1${'/x'.repeat(20_000)}`;
     store.apply(set(deep, 'bottom', 5));
@@ -134,7 +134,7 @@ describe('Store', () => {
     expect(store.get('/1/x', flat)).toMatchObject({ ok: false, error: { code: 100 } });
   });
 
-  it('keeps events as they were when their nodes change later', () => {
+  it('does not modify returned events when their nodes change later', () => {
     const store = new Store();
     const first = store.apply(set('/d/a', 'one', 9));
     const listing = store.get('/d', flat);
@@ -145,7 +145,7 @@ describe('Store', () => {
     expect([first, listing]).toEqual(copy);
   });
 
-  it('says how many nodes expire', () => {
+  it('counts the nodes that have an expiration', () => {
     const store = new Store();
     store.apply(set('/a', 'x', 5));
     store.apply(set('/b/c', 'x', 5));
@@ -155,7 +155,7 @@ describe('Store', () => {
     expect(store.expiringNodes).toBe(0);
   });
 
-  it('knows the message of each refusal, and how it cleans paths', () => {
+  it('exports the error messages and cleanPath', () => {
     expect(storeErrorMessages[108]).toBe('Directory not empty');
     expect(Object.keys(storeErrorMessages)).toEqual([
       '100',

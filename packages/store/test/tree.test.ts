@@ -11,8 +11,8 @@ function removed(paths: readonly string[]): RemovedNames | undefined {
   return top === undefined ? undefined : tree.detach(top);
 }
 
-describe('the names of a removed directory', () => {
-  it('hold each path that was in it, and no other', () => {
+describe('RemovedNames', () => {
+  it('includes exactly the paths that were in the directory', () => {
     const path = fc
       .array(fc.constantFrom('a', 'b', 'ab', '_h'), { minLength: 1, maxLength: 4 })
       .map((names) => names.join('/'));
@@ -27,12 +27,12 @@ describe('the names of a removed directory', () => {
     );
   });
 
-  it('are not confused by the same name in a neighbouring directory', () => {
+  it('does not match the same name in a sibling directory', () => {
     expect(removed(['a/d', 'y/c'])?.include('a/c')).toBe(false);
     expect(removed(['a/d', 'y/c'])?.include('y/c')).toBe(true);
   });
 
-  it('are none for an empty directory', () => {
+  it('is not created for an empty directory', () => {
     const tree = new Tree([]);
     const node = tree.makeDirectories('/top', 1);
     expect(node === undefined ? '' : tree.detach(node)).toBeUndefined();
@@ -40,7 +40,7 @@ describe('the names of a removed directory', () => {
 });
 
 describe('Tree', () => {
-  it('makes no directory when a file is in the way', () => {
+  it('creates no directories if a file is in the way', () => {
     const tree = new Tree(['/1']);
     tree.add(tree.root, 'f', 'value', 1);
 
@@ -49,7 +49,7 @@ describe('Tree', () => {
     expect(tree.root.children?.size).toBe(2);
   });
 
-  it('has read-only nodes for the root and every part of a namespace', () => {
+  it('makes the root and every directory of a namespace read-only', () => {
     const tree = new Tree(['/a/b']);
     tree.makeDirectories('/a/b/c', 1);
     const readOnly = ['/', '/a', '/a/b', '/a/b/c'].map((path) => {

@@ -18,7 +18,7 @@ function drain(heap: TtlHeap): string[] {
 }
 
 describe('TtlHeap', () => {
-  it('gives nodes by expiration, then by createdIndex, whatever came before', () => {
+  it('orders nodes by expiration, then createdIndex, after any sequence of changes', () => {
     const change = fc.record({
       kind: fc.constantFrom('add', 'move', 'remove'),
       which: fc.nat(30),
@@ -50,7 +50,7 @@ describe('TtlHeap', () => {
     );
   });
 
-  it('puts a directory before a node made by the same command below it', () => {
+  it('orders a directory before a descendant created by the same command', () => {
     const heap = new TtlHeap();
     const directory = new TreeNode('d', undefined, undefined, 7, 0);
     const file = new TreeNode('f', directory, '', 7, 0);

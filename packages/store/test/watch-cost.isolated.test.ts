@@ -21,7 +21,7 @@ vi.mock('../src/watch-hub.js', async (original) => {
   return { ...hub, HubWatcher };
 });
 
-it('a write costs nothing for watchers elsewhere, be there ever so many', () => {
+it('does not touch unrelated watchers on a write, however many there are', () => {
   const store = new Store();
   let told = 0;
   const watch = (path: string, recursive: boolean): void => {

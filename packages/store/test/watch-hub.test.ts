@@ -11,7 +11,7 @@ function watcherOf(path: string, recursive: boolean): HubWatcher {
 }
 
 describe('WatchHub', () => {
-  it('shares segments between watchers and forgets them with the last one', () => {
+  it('shares path segments between watchers and frees them with the last one', () => {
     const hub = new WatchHub();
     const watchers = ['/', '/a', '/a/b', '/a/b/c', '/a/x', '/d'].flatMap((path) => [
       watcherOf(path, true),
@@ -28,7 +28,7 @@ describe('WatchHub', () => {
     expect([hub.count, hub.indexedSegments]).toEqual([0, 0]);
   });
 
-  it('bears closing twice and closing what was never added', () => {
+  it('tolerates closing a watcher twice or closing one that was never added', () => {
     const hub = new WatchHub();
     const kept = watcherOf('/a', false);
     hub.add(kept);

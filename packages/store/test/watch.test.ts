@@ -11,7 +11,7 @@ function listen(store: Store, path: string, more: { stream?: boolean; since?: nu
     (event) => heard.push(event),
     () => (state.lost += 1),
   );
-  if (!result.ok) throw new Error(`refused: ${result.error.cause}`);
+  if (!result.ok) throw new Error(`watch rejected: ${result.error.cause}`);
   return { heard, state, close: () => result.watcher.close(), watcher: result.watcher };
 }
 
@@ -20,7 +20,7 @@ function indexes(heard: readonly Event[]): number[] {
 }
 
 describe('a watcher', () => {
-  it('may be closed, and close others, while it is told', () => {
+  it('can close itself and other watchers from its listener', () => {
     const store = new Store();
     const heard: string[] = [];
     const closers: (() => void)[] = [];
@@ -39,7 +39,7 @@ describe('a watcher', () => {
     expect(store.stats().watchers).toBe(0);
   });
 
-  it('of one event sees a store that has already changed', () => {
+  it('is notified after the store has changed', () => {
     const store = new Store();
     const seen: number[] = [];
     const options = { path: '/a', recursive: false, stream: true, sinceIndex: 0 };
@@ -50,7 +50,7 @@ describe('a watcher', () => {
   });
 });
 
-describe('a restore', () => {
+describe('watchers during a restore', () => {
   function pair(historyMax: number): { leader: Store; follower: Store } {
     const leader = new Store({ historyMax });
     const follower = new Store({ historyMax });
@@ -58,7 +58,7 @@ describe('a restore', () => {
     return { leader, follower };
   }
 
-  it('tells live watchers what they missed, once, and goes on without gap', () => {
+  it('delivers missed events once and continues without a gap', () => {
     const { leader, follower } = pair(10);
     const stream = listen(follower, '/k', { since: 1 });
     const future = listen(follower, '/k', { since: 4 });
@@ -76,7 +76,7 @@ describe('a restore', () => {
     expect(follower.stats().watchers).toBe(3);
   });
 
-  it('ends watchers that would have a hole in their news, and says so', () => {
+  it('closes watchers that would miss events, and calls onLost', () => {
     const { leader, follower } = pair(3);
     const past = listen(follower, '/k');
     const future = listen(follower, '/k', { since: 9 });
@@ -93,7 +93,7 @@ describe('a restore', () => {
     expect(follower.stats().watchers).toBe(2);
   });
 
-  it('to an older index leaves watchers waiting for what they have not seen', () => {
+  it('does not redeliver indexes after a restore to an older index', () => {
     const { leader, follower } = pair(10);
     follower.apply(set('/k', 'only here'));
     const { heard } = listen(follower, '/k');

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { readConfig } from '../src/config.js';
 
-it('listens everywhere, at the port that images have', () => {
+it('listens on all interfaces and port 8088 by default', () => {
   expect(readConfig([])).toEqual({ host: '0.0.0.0', port: 8088, names: [] });
 });
 
-it('takes an address, a port and names', () => {
+it('parses --host, --port, --allow-host and --help', () => {
   const words = ['--host=::', '--port', '80', '--allow-host', 'a.lan', '--allow-host', 'b.lan'];
 
   expect(readConfig(words)).toEqual({ host: '::', port: 80, names: ['a.lan', 'b.lan'] });
@@ -16,6 +16,6 @@ it('takes an address, a port and names', () => {
 it.each([
   [['--port', '65536'], '--port 65536 is not a valid port: use a number up to 65535'],
   [['--prot', '80'], "Unknown option '--prot'"],
-])('%j is refused', (words, message) => {
+])('rejects the arguments %j', (words, message) => {
   expect(() => readConfig(words)).toThrow(expect.objectContaining({ code: 'E_USAGE', message }));
 });

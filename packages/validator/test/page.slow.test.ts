@@ -6,7 +6,7 @@ import { startValidator } from '../src/index.js';
 import type { RunningValidator } from '../src/index.js';
 import { hasBrowser, startBrowser } from './support/browser.js';
 
-describe.skipIf(!hasBrowser)('the page', () => {
+describe.skipIf(!hasBrowser)('validator page', () => {
   let server: RunningValidator;
   let browser: Browser;
   let page: Page;
@@ -60,7 +60,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     await page.dispatchEvent('body', 'drop', { dataTransfer: data });
   }
 
-  it('finds while one types, and leads to the place', async () => {
+  it('reports findings while typing, and selects the location of a clicked finding', async () => {
     await editor().pressSequentially('#cloud-config\ncoreos:\nunitz: []');
     await finding('unrecognized key "unitz"').click();
     await page.keyboard.type('units');
@@ -69,7 +69,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await editor().inputValue()).toBe('#cloud-config\ncoreos:\n  units: []');
   });
 
-  it('draws each letter where the text area has it', async () => {
+  it('aligns the highlighted text with the textarea', async () => {
     await editor().fill(`#cloud-config\n${'\n'.repeat(60)}hostname: "ä\t日本" # here`);
     const comment = page.locator('#drawn .comment').last();
     await comment.scrollIntoViewIfNeeded();
@@ -79,7 +79,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await page.evaluate(() => getSelection()?.toString())).toBe('here');
   });
 
-  it('takes a file that is dropped, and what was there can be had back', async () => {
+  it('loads dropped files with undo, and rejects those that are not valid UTF-8 or UTF-16', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
     await drop('n1.yaml', '#cloud-config\r\nhostnme: n1\r\n');
     await finding('unrecognized key "hostnme"').waitFor();
@@ -96,7 +96,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     await finding('unrecognized key "hostnam"').waitFor();
   });
 
-  it('takes a long file, and gives back what was there', async () => {
+  it('loads a long file, and restores the previous text on undo', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
     const long = `#cloud-config\n${'# a line\n'.repeat(3_000)}#${' '.repeat(90_000)}\nhostnme: n1\n`;
     await drop('long.yaml', long);
@@ -111,11 +111,11 @@ describe.skipIf(!hasBrowser)('the page', () => {
     }
     await page.keyboard.press('Control+z');
 
-    expect(seen.at(-1) === long, 'the long text comes back').toBe(true);
+    expect(seen.at(-1) === long, 'undo restores the long text').toBe(true);
     expect(await editor().inputValue()).toBe('#cloud-config\nhostname: mine');
   });
 
-  it('shows no findings of an earlier text beside one that is too long', async () => {
+  it('hides stale findings when the text becomes too large', async () => {
     await editor().fill('#cloud-config\nhostnme: n1');
     await finding('hostnme').waitFor();
     await editor().fill(`#cloud-config\n#${'x'.repeat(256 * 1024)}`);
@@ -124,14 +124,14 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await page.getByRole('region', { name: 'Findings' }).isVisible()).toBe(false);
   });
 
-  it('needs no mouse, from the first key to the copied report', async () => {
+  it('can be used with the keyboard alone, from loading an example to copying the report', async () => {
     const tabTo = async (text: string): Promise<void> => {
       for (let presses = 0; presses < 20; presses += 1) {
         await page.keyboard.press('Tab');
         const focused = await page.evaluate(() => document.activeElement?.textContent ?? '');
         if (focused.includes(text)) return;
       }
-      throw new Error(`no Tab leads to ${text}`);
+      throw new Error(`the Tab key never reaches ${text}`);
     };
     await tabTo('Common mistakes');
     await page.keyboard.press('Enter');
@@ -150,14 +150,14 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(report).not.toContain('hostnme');
   });
 
-  it('shows what a node does, and which line asks for it', async () => {
+  it('shows the plan, and selects the line of a clicked step', async () => {
     await editor().fill('#cloud-config\nwrite_files:\n  - path: /etc/motd\n    content: hello\n');
     await page.getByRole('button', { name: 'writes /etc/motd line 3' }).click();
 
     expect(await page.evaluate(() => getSelection()?.toString())).toBe('  - path: /etc/motd');
   });
 
-  it('moves blocks to the side', async () => {
+  it('indents the selected lines with Ctrl+]', async () => {
     await editor().fill('#cloud-config\ncoreos:\nunits:\n- name: a.service');
     await page.keyboard.press('Shift+ArrowUp');
     await page.keyboard.press('Control+]');
@@ -166,7 +166,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await editor().inputValue()).toBe(indented);
   });
 
-  it('shows what looks like a part of a page as text', async () => {
+  it('shows HTML in the input as plain text', async () => {
     const bad = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
     await drop(`${bad}.yaml`, `#cloud-config\ncoreos:\n  update:\n    group: a\n    ${bad}: b\n`);
     await finding('onerror').waitFor();
@@ -176,7 +176,7 @@ describe.skipIf(!hasBrowser)('the page', () => {
     expect(await page.locator('#drawn').textContent()).toContain(bad);
   });
 
-  it('has no serious fault of access, light or dark', async () => {
+  it('has no serious accessibility violations in light or dark mode', async () => {
     // The page's Content-Security-Policy would block the injected axe script.
     const judged = await browser.newPage({ bypassCSP: true });
     watch(judged);

@@ -23,7 +23,7 @@ describe('PUT /validate', () => {
   const validate = (body: string | Buffer, headers = {}) =>
     ask(`${server.url}validate`, { method: 'PUT', body, headers });
 
-  it('answers as the validator of CoreOS', async () => {
+  it('responds like the CoreOS validator', async () => {
     const { status, headers, body } = await validate(wrong);
 
     expect(status).toBe(200);
@@ -34,7 +34,7 @@ describe('PUT /validate', () => {
     );
   });
 
-  it('has null for a text without findings, whatever curl says that it is', async () => {
+  it('returns a null result for input without findings, regardless of its content type', async () => {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     const text = '#cloud-config\r\nhostname: n1\r\n';
 
@@ -43,7 +43,7 @@ describe('PUT /validate', () => {
     expect((await validate('')).body).toBe('{"result":null}');
   });
 
-  it('says what is no text, and what is too long', async () => {
+  it('rejects input that is not text or is too large', async () => {
     expect((await validate(Buffer.from([0x61, 0xff, 0x0a]))).body).toContain('"kind":"error"');
 
     const tooLong = await validate(`#cloud-config\n#${'x'.repeat(256 * 1024)}\n`);
@@ -52,17 +52,17 @@ describe('PUT /validate', () => {
   });
 });
 
-describe('visitors', () => {
+describe('Host and Origin checks', () => {
   const port = () => new URL(server.url).port;
   const check = (headers: Readonly<Record<string, string>>) =>
     ask(`${server.url}check`, { method: 'POST', body: wrong, headers });
 
   it.each([
-    ['of the page itself', '127.0.0.1', 'http://127.0.0.1'],
-    ['of a script', 'localhost', undefined],
-    ['by a name that was given', 'checks.example', 'https://checks.example'],
-    ['by an address of IPv6', '[::1]', 'http://[::1]'],
-  ])('%s are welcome', async (_who, host, origin) => {
+    ['from the page itself', '127.0.0.1', 'http://127.0.0.1'],
+    ['without an Origin header', 'localhost', undefined],
+    ['to an allowed host name', 'checks.example', 'https://checks.example'],
+    ['to an IPv6 address', '[::1]', 'http://[::1]'],
+  ])('accepts a request %s', async (_who, host, origin) => {
     const headers = {
       host: `${host}:${port()}`,
       ...(origin !== undefined && { origin: `${origin}:${port()}` }),
@@ -72,15 +72,15 @@ describe('visitors', () => {
   });
 
   it.each([
-    ['of another origin', '127.0.0.1', 'http://127.0.0.2', 'cross-origin requests are not allowed'],
-    ['of no origin', '127.0.0.1', 'null', 'cross-origin requests are not allowed'],
     [
-      'with a name of their own',
-      'evil.example',
-      'http://evil.example',
-      '--allow-host evil.example',
+      'from another origin',
+      '127.0.0.1',
+      'http://127.0.0.2',
+      'cross-origin requests are not allowed',
     ],
-  ])('%s are refused', async (_who, host, origin, why) => {
+    ['from the null origin', '127.0.0.1', 'null', 'cross-origin requests are not allowed'],
+    ['to an unknown host name', 'evil.example', 'http://evil.example', '--allow-host evil.example'],
+  ])('rejects a request %s', async (_who, host, origin, why) => {
     const headers = { host: `${host}:${port()}`, origin };
     const { status, body } = await check(headers);
 
@@ -89,7 +89,7 @@ describe('visitors', () => {
     expect(body).not.toContain('findings');
   });
 
-  it('of the page may load nothing from elsewhere, and run nothing from a text', async () => {
+  it('serves the page with a Content-Security-Policy that blocks external resources and injected scripts', async () => {
     const { headers, body } = await ask(server.url);
 
     const policy = String(headers['content-security-policy']);
@@ -101,7 +101,7 @@ describe('visitors', () => {
   });
 });
 
-it('a request that never ends is given up', async () => {
+it('responds with 408 to a request that is never completed', async () => {
   const impatient = await startValidator({ ...options, requestTimeoutMs: 50 });
   onTestFinished(() => impatient.close());
   const asked = request(`${impatient.url}check`, {
@@ -117,7 +117,7 @@ it('a request that never ends is given up', async () => {
   asked.destroy();
 });
 
-it('a larger server has it below a path', async () => {
+it('can be mounted under a prefix in a larger server', async () => {
   const larger = fastify() as unknown as FastifyInstance;
   onTestFinished(() => larger.close());
   larger.register(validatorRoutes, { prefix: '/cloud-config', names: [] });
@@ -129,7 +129,7 @@ it('a larger server has it below a path', async () => {
   expect(health.body).toBe('{"result":null}');
 });
 
-it('a port that is taken is an error when it was asked for', async () => {
+it('fails if an explicitly requested port is in use', async () => {
   const port = Number(new URL(server.url).port);
 
   await expect(startValidator({ ...options, port })).rejects.toMatchObject({

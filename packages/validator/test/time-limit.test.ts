@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { withinTime } from '../src/time-limit.js';
 
-it('work that does not end is stopped', () => {
+it('stops an infinite loop', () => {
   const endless = (): object => {
     for (;;);
   };
@@ -10,7 +10,7 @@ it('work that does not end is stopped', () => {
   expect(withinTime(20, endless)).toBeUndefined();
 });
 
-it('results and errors pass', () => {
+it('passes on the result or the error of work that finishes in time', () => {
   const result = {};
 
   expect(withinTime(10_000, () => result)).toBe(result);

@@ -8,7 +8,7 @@ import { checkHistory, jepsenRegister, readJepsen, writeJepsen } from '../../src
 
 const folder = process.env['CORRAL_JEPSEN'];
 
-it('reads log lines and maps alike, and judges them', () => {
+it('reads and checks log lines, and round-trips them through EDN maps', () => {
   const log = [
     'INFO  jepsen.util - 0\t:invoke\t:write\t1',
     'INFO  jepsen.util - 0\t:ok\t:write\t1',
@@ -31,7 +31,7 @@ it('reads log lines and maps alike, and judges them', () => {
   expect(readJepsen([`\ufeff${first}`, ...others])).toEqual(history);
 });
 
-it('names the line that it does not understand', () => {
+it('reports the line number of an invalid event', () => {
   expect(() => readJepsen(['{:process 1, :type :invoke, :f :pop, :value nil}'])).toThrow(
     'line 1: unknown operation :pop nil',
   );
@@ -42,7 +42,7 @@ it('names the line that it does not understand', () => {
 
 it("agrees with Porcupine's verdicts on the logs of an early etcd", (context) => {
   if (folder === undefined) {
-    context.skip('histories of Jepsen are not judged: CORRAL_JEPSEN names no folder with them');
+    context.skip('Jepsen histories are not checked: set CORRAL_JEPSEN to their directory');
     return;
   }
   const tests = readFileSync(join(folder, 'porcupine_test.go'), 'utf8');

@@ -6,8 +6,8 @@ import { makeHistory } from '../support/make-history.js';
 const meta = '{"kind":"meta","format":"corral-history/1"}';
 const call = '{"t":1,"kind":"invoke","op":0,"client":1,"f":"get","key":"/a","in":{"quorum":true}}';
 
-describe('histories as NDJSON', () => {
-  it('come back as they were', () => {
+describe('NDJSON history files', () => {
+  it('round-trips operations, marks and metadata', () => {
     const shape = { operations: 200, clients: 4, keys: 3, unknown: 0.1, whole: true };
     const { operations } = makeHistory(seededPrng(1), shape);
     const marks = [{ at: 3, until: 5, kind: 'fault', text: 'kill n1' }] as const;
@@ -22,13 +22,13 @@ describe('histories as NDJSON', () => {
     expect(lines[0]).toBe('{"kind":"meta","format":"corral-history/1","seed":7}');
   });
 
-  it('are read with a byte order mark', () => {
+  it('accepts a byte order mark', () => {
     const { history } = readHistory([`\ufeff${meta}`, call]);
 
     expect(history.operations).toHaveLength(1);
   });
 
-  it('tell a put of the v3 API from a set', () => {
+  it('distinguishes a v3 put from a set', () => {
     const put = call.replace('"get"', '"put"').replace('"quorum":true', '"value":"x"');
 
     const { history } = readHistory([meta, put]);
@@ -37,7 +37,7 @@ describe('histories as NDJSON', () => {
     expect([...writeHistory(history)]).toEqual([meta, put]);
   });
 
-  it('keep what holders of locks and watchers saw', () => {
+  it('round-trips lock holds and watchers', () => {
     const times = { ttl: 2_000, renewedAt: 1.5, leftAt: 2, seenAt: 3 };
     const hold = { client: 1, lock: '/locks/a', createRevision: 4, ...times };
     const seen = [
@@ -84,7 +84,7 @@ describe('histories as NDJSON', () => {
       [meta, call, '{"t":2,"kind":"fail","op":0,"err":"no"}'],
       'line 3: "err" must be one of not-taken, not-found, exists, compare-failed',
     ],
-  ])('name the line that is wrong (%#)', (lines, message) => {
+  ])('reports the line number of invalid input (case %#)', (lines, message) => {
     expect(() => readHistory(lines)).toThrow(HistoryFormatError);
     expect(() => readHistory(lines)).toThrow(message);
   });

@@ -27,14 +27,14 @@ function final(value: string, modifiedIndex: number): ReadonlyMap<string, Versio
 describe('lostWrites', () => {
   const operations = [write(0, 'a', 5), write(2, 'b', 7)];
 
-  it('finds what is newer than the final state, or missing in it', () => {
+  it('returns the writes that are newer than the final state or missing from it', () => {
     expect(lostWrites({ operations, marks: [] }, final('b', 7))).toEqual([]);
     expect(lostWrites({ operations, marks: [] }, final('c', 8))).toEqual([]);
     expect(lostWrites({ operations, marks: [] }, final('a', 5))).toEqual([operations[1]]);
     expect(lostWrites({ operations, marks: [] }, new Map())).toEqual(operations);
   });
 
-  it('does not miss a key that somebody may have removed', () => {
+  it('does not report a missing key that a delete may have removed', () => {
     const removal: Operation = {
       ...write(4, '', 0),
       action: { kind: 'delete' },
@@ -51,7 +51,7 @@ describe('lostWrites', () => {
 describe('writeGaps', () => {
   const kill: Mark = { at: 1_500, kind: 'fault', text: 'kill n1' };
 
-  it('names the fault of the longest time without a write, and leaves out idle time', () => {
+  it('attributes the longest gap to its fault, and excludes idle time', () => {
     const slow = { ...write(1_400, 'b', 7), returnedAt: 2_900 };
     const operations = [write(0, 'a', 5), slow, write(9_000, 'c', 8)];
 
@@ -61,7 +61,7 @@ describe('writeGaps', () => {
     expect(next?.milliseconds).toBe(1);
   });
 
-  it('counts up to the last attempt when no write succeeds any more', () => {
+  it('ends the gap at the last attempt if no later write succeeds', () => {
     const refused = { ...write(2_000, 'b', 7), outcome: { kind: 'not-taken' } as const };
 
     const gaps = writeGaps({ operations: [write(0, 'a', 5), refused], marks: [] });
@@ -70,8 +70,8 @@ describe('writeGaps', () => {
   });
 });
 
-describe('changesOf', () => {
-  it('lists what acknowledged writes prove', () => {
+describe('acknowledgedChanges', () => {
+  it('lists the changes made by acknowledged writes', () => {
     const changes = changesOf({ operations: [write(0, 'a', 5)], marks: [] });
 
     expect(changes).toEqual([{ index: 5, key: '/a', value: 'a' }]);

@@ -11,7 +11,7 @@ const count = Number(process.env['CORRAL_HISTORIES'] ?? 5_000);
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
 
 it(
-  `agrees with brute force on ${count} small histories from seed ${firstSeed} on`,
+  `agrees with brute force on ${count} small histories, starting at seed ${firstSeed}`,
   () => {
     let legal = 0;
 

@@ -30,7 +30,7 @@ function check(operations: readonly Operation[], options = {}): ReturnType<typeo
 }
 
 describe('checkHistory', () => {
-  it('says what a stale read should have known', () => {
+  it('explains a stale read with the write that it missed', () => {
     const verdict = check([
       at([0, 1], set('a'), told('a', 5)),
       at([2, 3], set('b'), told('b', 9)),
@@ -47,7 +47,7 @@ describe('checkHistory', () => {
     expect(verdict).toHaveProperty('operations.length', 2);
   });
 
-  it('lets a put of the v3 API keep the createdIndex of a key, until that is deleted', () => {
+  it("lets a v3 put keep a key's createdIndex until the key is deleted", () => {
     const put = (value: string): Action => ({ kind: 'set', value, isPut: true });
     const made = (value: string, modifiedIndex: number, createdIndex: number): Outcome => {
       return { kind: 'ok', node: { value, modifiedIndex, createdIndex }, previous: undefined };
@@ -66,7 +66,7 @@ describe('checkHistory', () => {
     ).toEqual(expect.objectContaining({ reason: expect.stringContaining('as "put"') as string }));
   });
 
-  it('does not explain an answer by what was written after it', () => {
+  it('does not explain a response with a write that was invoked later', () => {
     const blind = (value: string): Outcome => told(value, 0);
     const verdict = check([
       at([0, 1], set('a'), blind('a')),
@@ -81,13 +81,13 @@ describe('checkHistory', () => {
     expect(verdict).toHaveProperty('operations.length', 3);
   });
 
-  it('takes equal times for concurrent', () => {
+  it('treats operations with touching intervals as concurrent', () => {
     const operations = [at([0, 1], set('a'), told('a', 5)), at([1, 2], set('b'), told('b', 4))];
 
     expect(check(operations)).toMatchObject({ kind: 'linearizable', operations: 2, keys: 1 });
   });
 
-  it('lets a write without an answer happen late, once, or never', () => {
+  it('lets a write with an unknown outcome take effect late or never, but not twice', () => {
     const lost = at([0], set('b'), unknown);
     const first = at([1, 2], set('a'), told('a', 5));
     const late = at([9, 10], get, told('b', 7));
@@ -98,7 +98,7 @@ describe('checkHistory', () => {
     expect(check([...twice, at([13, 14], get, told('b', 9))])).toMatchObject({ kind: 'violation' });
   });
 
-  it('believes the logs about writes without an answer', () => {
+  it("resolves writes with an unknown outcome from the members' logs", () => {
     const operations = [at([0], set('b'), unknown), at([9, 10], get, told('b', 7))];
 
     const never = check(operations, { committed: () => 'never' });
@@ -107,7 +107,7 @@ describe('checkHistory', () => {
     expect(check(operations, { committed: () => 8 })).toMatchObject({ kind: 'violation' });
   });
 
-  it('lets a plain read be old, and never older than what its client knew from the member', () => {
+  it('allows a stale non-quorum read, unless the member already returned a newer index to that client', () => {
     const writes = [at([0, 1], set('a'), told('a', 5)), at([2, 3], set('b'), told('b', 9))];
     const old = at([5, 6], plain, told('a', 5), 1);
     const fresh = at([5, 6], plain, told('b', 9), 1);
@@ -123,7 +123,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('lets no plain read miss a key that its member had, unless somebody may have removed it', () => {
+  it('rejects a non-quorum read that misses a key its member had, unless the key may have been deleted', () => {
     const write = at([0, 1], set('a'), told('a', 5));
     const miss = (index?: number): Operation => {
       const told = index === undefined ? {} : { index };
@@ -152,7 +152,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('compares indexes over all keys', () => {
+  it('checks the order of indexes across keys', () => {
     const other = { ...at([5, 6], set('x'), told('x', 8), 1), key: '/b' };
 
     expect(check([at([0, 1], set('a'), told('a', 9)), other])).toMatchObject({
@@ -164,7 +164,7 @@ describe('checkHistory', () => {
     });
   });
 
-  it('knows the keys that were there before', () => {
+  it('takes the initial keys into account', () => {
     const initial = new Map([['/a', { value: 'old', modifiedIndex: 3, createdIndex: 2 }]]);
     const node = { value: 'old', modifiedIndex: 3, createdIndex: 2 };
     const read = at([0, 1], get, { kind: 'ok', node, previous: undefined });
@@ -173,7 +173,7 @@ describe('checkHistory', () => {
     expect(check([read])).toMatchObject({ kind: 'violation' });
   });
 
-  it('gives up after the steps that it may take, and does not call that a pass', () => {
+  it('returns an unknown verdict when it reaches stepsMax', () => {
     const operations = [at([0, 1], set('a'), told('a', 5)), at([2, 3], get, told('a', 5))];
 
     expect(check(operations, { stepsMax: 0 })).toEqual({ kind: 'unknown', key: '/a', steps: 1 });
@@ -181,16 +181,16 @@ describe('checkHistory', () => {
 
   it.each<[string, Operation[], string]>([
     [
-      'one index for two writes',
+      'two writes with the same index',
       [at([0, 9], set('a'), told('a', 5)), at([0, 9], set('b'), told('b', 5), 1)],
       'index 5 was seen with two values, "a" and "b"',
     ],
     [
-      'an answer to another request',
+      'a response that belongs to another request',
       [at([0, 9], set('a'), told('b', 5))],
       'a write of "a" returned the value "b"',
     ],
-  ])('finds %s', (_name, operations, reason) => {
+  ])('detects %s', (_name, operations, reason) => {
     expect(check(operations)).toMatchObject({ kind: 'violation', reason });
   });
 });

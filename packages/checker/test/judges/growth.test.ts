@@ -79,9 +79,9 @@ function compactions(size: number, counted: Counted): void {
 
 it.each([
   ['write gaps among faults', gaps],
-  ['local reads among writes', localReads],
+  ['non-quorum reads among writes', localReads],
   ['leases among faults', leases],
   ['watch events among compactions', compactions],
-])('the work for %s does not grow quadratically', (_name, work) => {
+])('checks %s in less than quadratic time', (_name, work) => {
   expect(readsOf(work, 1_000)).toBeLessThanOrEqual(20 * readsOf(work, 100));
 });

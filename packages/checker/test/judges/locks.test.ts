@@ -26,7 +26,7 @@ function judge(holds: readonly Hold[], marks: readonly Mark[] = []): string {
 }
 
 describe('checkLocks', () => {
-  it('accepts clients that follow each other, also where one waited in vain', () => {
+  it('accepts successive holders, and a waiter that never acquires the lock', () => {
     const waited = hold({ client: 3, createRevision: 13, goneAt: 12_000 });
     const other = hold({ lock: '/locks/b', heldFrom: 12, lastWrite: 30 });
 
@@ -34,7 +34,7 @@ describe('checkLocks', () => {
     expect(judge([])).toBe('0 on 0');
   });
 
-  it('accepts a client that thinks for a while that it still holds the lock', () => {
+  it('accepts a client that briefly believes that it still holds the lock', () => {
     const former = hold({ ...stopped, heldFrom: 11, lastWrite: 19, goneAt: 30_000 });
 
     expect(judge([former, next])).toBe('2 on 1');
@@ -42,30 +42,30 @@ describe('checkLocks', () => {
 
   it.each<[string, readonly Hold[], string]>([
     [
-      'a write of a former holder',
+      'a write by a former holder',
       [hold({ heldFrom: 11, lastWrite: 21 }), hold({ createRevision: 11 }), next],
       'client 1 wrote at revision 21, but client 2 had held the lock since revision 20',
     ],
     [
-      'a write of a client whose key is gone',
+      'a write by a client whose lock key was deleted',
       [hold({ heldFrom: 11, lastWrite: 21, goneFrom: 20 })],
       'client 1 wrote at revision 21, but its lock key was already deleted at revision 20',
     ],
     [
-      'a lease that ended early',
+      'a lease that expired early',
       [hold({ heldFrom: 11, goneAt: 11_900 })],
       'client 1 lost its lease 1900 ms after a renewal that was granted for 2000 ms',
     ],
     [
-      'a lease that did not end',
+      'a lease that failed to expire',
       [hold({ ...stopped, heldFrom: 11, seenAt: 12_100 })],
       'client 1 stopped renewing its lease, but its lock key still existed 10099 ms after the lease should have expired',
     ],
-  ])('finds %s', (_name, holds, reason) => {
+  ])('detects %s', (_name, holds, reason) => {
     expect(judge(holds)).toBe(reason);
   });
 
-  it('gives leases their time again after a fault and after an election', () => {
+  it("restarts a lease's TTL after a fault or an election", () => {
     const late = hold({ ...stopped, seenAt: 30_000 });
     const fault = { at: 2_000, until: 17_000, kind: 'fault', text: 'cut' } as const;
     const election = { at: 18_100, kind: 'election', text: 'n2 leads' } as const;

@@ -16,8 +16,8 @@ type Answered = Operation & {
 };
 type Plant = (operations: readonly Operation[], random: Prng) => readonly Operation[];
 
-describe(`histories from seed ${firstSeed} on`, () => {
-  it('are never rejected when they are right', () => {
+describe(`generated histories, starting at seed ${firstSeed}`, () => {
+  it('accepts every valid history', () => {
     for (const seed of seeds) {
       const random = seededPrng(seed);
       const values = random.below(2) === 0 ? {} : { values: 3 };
@@ -26,7 +26,7 @@ describe(`histories from seed ${firstSeed} on`, () => {
     }
   });
 
-  it('need no index in the answers while few clients share a key', () => {
+  it('accepts valid histories without indexes if few clients share a key', () => {
     for (const seed of seeds) {
       const blind = { ...shape, clients: 5, unknown: 0.005, byValue: true };
       const history = makeHistory(seededPrng(seed), blind);
@@ -39,11 +39,11 @@ describe(`histories from seed ${firstSeed} on`, () => {
   it.each<[string, Plant]>([
     ['a stale read', staleRead],
     ['a lost write', lostWrite],
-    ['a write that happened twice', doubleApply],
+    ['a write that was applied twice', doubleApply],
     ['a dirty read', dirtyRead],
     ['a wrong previous index', wrongPrevious],
-    ['a read of the future', timeTravel],
-  ])('show %s', (_name, plant) => {
+    ['a read from the future', timeTravel],
+  ])('detects %s', (_name, plant) => {
     for (const seed of seeds) {
       const random = seededPrng(seed);
       const { operations } = makeHistory(random, shape);

@@ -12,7 +12,7 @@ function watcher(seen: readonly Change[], more: Partial<Watcher> = {}): Watcher 
 }
 
 describe('checkWatch', () => {
-  it('accepts watchers that saw all changes in order, each in its own range', () => {
+  it('accepts watchers that saw all changes in their range, in order', () => {
     const late = watcher(changes.slice(1), { name: 'w2' });
     const other = watcher([], { name: 'w3', key: '/b', from: 1, until: 9 });
 
@@ -22,18 +22,14 @@ describe('checkWatch', () => {
   });
 
   it.each<[string, readonly Watcher[], string]>([
+    ['a duplicate change', [watcher([changes[0]!, changes[0]!])], 'watcher w1 saw index 5 twice'],
     [
-      'a change that came twice',
-      [watcher([changes[0]!, changes[0]!])],
-      'watcher w1 saw index 5 twice',
-    ],
-    [
-      'time that went back',
+      'changes out of order',
       [watcher([changes[1]!, changes[0]!])],
       'watcher w1 saw index 5 after index 7',
     ],
     [
-      'a change that only another one saw',
+      'a missed change that another watcher saw',
       [watcher([changes[0]!, changes[2]!]), watcher(changes, { name: 'w2' })],
       'watcher w1 missed "2" for /a/y (index 7)',
     ],
@@ -48,15 +44,15 @@ describe('checkWatch', () => {
       'watcher w2 saw "3" for /a/y (index 7), but other clients saw "2" for /a/y (index 7)',
     ],
     [
-      'a history that was cleared too early',
+      'an event history that was cleared too early',
       [watcher([changes[0]!], { cleared: [{ after: 5, next: 900 }] })],
       'watcher w1 was told that index 6 was cleared from the event history when the store was at index 900, only 895 changes later',
     ],
-  ])('finds %s', (_name, watchers, reason) => {
+  ])('detects %s', (_name, watchers, reason) => {
     expect(checkWatch(watchers)).toMatchObject({ kind: 'violation', reason });
   });
 
-  it('takes several keys at one index only from transactions', () => {
+  it('allows several keys at one index only with the transactions option', () => {
     const both = [
       { index: 5, key: '/a/x', value: '1' },
       { index: 5, key: '/a/y', value: '1' },
@@ -78,7 +74,7 @@ describe('checkWatch', () => {
     expect(checkWatch([watcher(both)])).toMatchObject({ kind: 'violation' });
   });
 
-  it('believes a compaction that reads confirm', () => {
+  it('accepts a compaction error only if a read confirms it', () => {
     const told = (isKept: boolean): Watcher =>
       watcher([changes[0]!], { until: 9, cleared: [{ after: 5, next: 10, isKept }] });
 
@@ -89,7 +85,7 @@ describe('checkWatch', () => {
     });
   });
 
-  it('lets a watcher miss what the store had cleared', () => {
+  it('lets a watcher miss changes that the store had cleared', () => {
     const last = { index: 2_000, key: '/a/x', value: '3' };
     const behind = watcher([changes[0]!, last], { cleared: [{ after: 5, next: 2_000 }] });
 

@@ -9,7 +9,7 @@ const marks = [{ at: 0, until: 1e6, kind: 'fault', text: 'cut <n1>' }] as const;
 const bad: History = { operations: withGhost(good.operations), marks };
 
 describe('renderHistory', () => {
-  it('draws the first operation that cannot be, among its neighbours and faults', () => {
+  it('draws the impossible operation with its neighbors and the faults', () => {
     const page = renderHistory(checkHistory(bad), bad);
 
     expect(page).toContain('Not linearizable: <code>k0</code>');
@@ -21,7 +21,7 @@ describe('renderHistory', () => {
     expect(page).toContain('&#34;ghost&#34; (index 9999)');
   });
 
-  it('shows the whole run: each member, what it did not answer, and marks that do not cover each other', () => {
+  it('draws a timeline with a lane per member, unanswered requests, and marks that do not overlap', () => {
     const [first, ...others] = good.operations.map((operation, i) => {
       return { ...operation, node: i % 2 === 0 ? 'n1' : 'n2' };
     });
@@ -43,14 +43,14 @@ describe('renderHistory', () => {
     expect(page).not.toMatch(/NaN|undefined|Infinity/);
   });
 
-  it('needs neither a script nor the network', () => {
+  it('uses no scripts or network resources', () => {
     const page = renderHistory(checkHistory(bad), bad);
 
     expect(page).not.toMatch(/<script|https?:|url\(|@import|src=/);
     expect(page).not.toMatch(/NaN|undefined|Infinity/);
   });
 
-  it('says what the other verdicts mean', () => {
+  it('explains linearizable and undecided verdicts', () => {
     const undecided = checkHistory(good, { stepsMax: 0 });
 
     expect(renderHistory(checkHistory(good), good)).toContain('All 300 operations');

@@ -24,7 +24,7 @@ function patched(before: readonly string[], hunks: readonly string[]): readonly 
   return [...after, ...before.slice(at)];
 }
 
-it('whatever differs', () => {
+it('produces hunks that transform any text into any other', () => {
   const text = fc.array(fc.constantFrom('a', 'b', 'c', ''), { maxLength: 30 });
   fc.assert(
     fc.property(text, text, (before, after) => {
@@ -38,7 +38,7 @@ it('whatever differs', () => {
   );
 });
 
-it('also of texts that are too long to compare line by line', () => {
+it('produces valid hunks for texts that are too long for the LCS table', () => {
   const before = Array.from({ length: 3000 }, (_, i) => `a${i}`);
   const after = ['first', ...before.map((line, i) => (i % 2 === 0 ? line : `b${i}`))];
 

@@ -11,8 +11,8 @@ function compare(before: string, after: string, secrets = false): readonly PlanC
 const short = (changes: readonly PlanChange[]): readonly string[] =>
   changes.map(({ change, kind, subject }) => `${change} ${kind} ${subject}`.trimEnd());
 
-describe('nothing differs', () => {
-  it('where only the text does', () => {
+describe('equivalent configs', () => {
+  it('reports no changes if only the YAML formatting differs', () => {
     const flow = 'hostname: a\ncoreos: {units: [{name: x.service, command: start}]}\n';
     const block = `# a comment
 coreos:
@@ -26,8 +26,8 @@ hostname: 'a'
   });
 });
 
-describe('what differs is told', () => {
-  it('as what came, went or changed', () => {
+describe('different configs', () => {
+  it('lists what was added, removed or changed', () => {
     const before = `hostname: a
 users: [{name: ann}, {name: bob, shell: /bin/sh}]
 write_files: [{path: /a, content: x}, {path: /b, permissions: "0644"}]
@@ -59,7 +59,7 @@ coreos:
     expect(changes[4]?.facts).toEqual([{ name: 'mode', before: '0644', after: '0600' }]);
   });
 
-  it('with the lines of a file, as diff -u has them', () => {
+  it('includes a unified diff of a changed file', () => {
     const file = (content: string): string =>
       `write_files: [{path: /a, content: ${JSON.stringify(content)}}]\n`;
     const [change] = compare(file('1\n2\n3\n4\n5\n6\n'), file('1\n2\n3\n4\nfive\n6'));
@@ -89,7 +89,7 @@ write_files:
 coreos: {fleet: {etcd-password: ${letter.repeat(20)}}}
 `;
 
-  it('count, and are not told', () => {
+  it('detects changed secrets without revealing them', () => {
     const changes = compare(body('a'), body('b'));
 
     expect(short(changes)).toEqual([
@@ -102,7 +102,7 @@ coreos: {fleet: {etcd-password: ${letter.repeat(20)}}}
     expect(JSON.stringify(changes)).not.toMatch(/a{8}|b{8}/);
   });
 
-  it('are told to those who ask', () => {
+  it('reveals secrets if the secrets option is set', () => {
     expect(JSON.stringify(compare(body('a'), body('b'), true)).match(/a{20}/g)?.length).toBe(6);
   });
 });

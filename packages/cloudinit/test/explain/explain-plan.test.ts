@@ -14,7 +14,7 @@ function told(body: string): readonly string[] {
   return explain(body).map(({ line, words }) => `${line ?? '-'} ${words}`);
 }
 
-it('a long value is read once', () => {
+it('explains a very long setting without hanging', () => {
   const digits = '1'.repeat(300_000);
 
   expect(explain(`coreos: {fleet: {metadata: "a=${digits}"}}`)[0]?.settings).toEqual([
@@ -22,8 +22,8 @@ it('a long value is read once', () => {
   ]);
 });
 
-describe('each step has its words and its line:', () => {
-  it('names, users and keys', () => {
+describe('step descriptions and lines', () => {
+  it('describes the hostname, users and SSH keys', () => {
     const body = `hostname: n1
 users:
   - name: ann
@@ -50,7 +50,7 @@ ssh_authorized_keys: ["${key}"]
     ]);
   });
 
-  it('files and settings', () => {
+  it('describes files and settings', () => {
     const body = `write_files:
   - {path: /etc/motd, content: hello, owner: core, permissions: "0600"}
 manage_etc_hosts: localhost
@@ -80,7 +80,7 @@ coreos:
     expect(JSON.stringify(steps)).not.toContain('hunter2');
   });
 
-  it('units', () => {
+  it('describes units', () => {
     const body = `coreos:
   units:
     - name: web.service
@@ -111,7 +111,7 @@ coreos:
   });
 });
 
-it('the words are one line, whatever the file says, and the bytes are for those who ask', () => {
+it('escapes control characters in descriptions, and keeps file content out of the steps', () => {
   const { config } = readBody(
     'hostname: "a\\e[31m\\nb"\nwrite_files: [{path: "/\\u202ea", content: secret}]\n',
   );

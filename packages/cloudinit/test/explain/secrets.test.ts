@@ -6,7 +6,7 @@ it.each([
   ['ExecStart=/bin/db --db-password=hunter7 -v', 'hunter7', '-v'],
   ['Environment=DB_PASSWORD=hunter7 A=b', 'hunter7', 'A=b'],
   ['curl http://me:hunter7@db/x', 'hunter7', '@db/x'],
-])('%s is printed without its secret, and with all else', (line, secret, rest) => {
+])('hides only the secret in %s', (line, secret, rest) => {
   const shown = hideSecrets(line);
 
   expect(shown).not.toContain(secret);
@@ -14,7 +14,7 @@ it.each([
 });
 
 it.each(['--token-file /etc/a --password --port 80', 'the password is wrong'])(
-  '%s has none',
+  'leaves %s unchanged',
   (line) => {
     expect(hideSecrets(line)).toBe(line);
   },

@@ -15,7 +15,7 @@ function source(type: string, clock: ManualClock, fromMs: number, mayAppear = tr
   return { ...one, looked };
 }
 
-it('the first that can be read is used, whatever its place in the list', async () => {
+it('picks the first source that becomes available, regardless of its position in the list', async () => {
   const clock = new ManualClock();
   const said: string[] = [];
   const late = source('late', clock, 10_000);
@@ -35,7 +35,7 @@ it('the first that can be read is used, whatever its place in the list', async (
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('nothing is looked at for longer than five minutes, nor more often than each half minute', async () => {
+it('backs off to one check every 30 seconds, and gives up after five minutes', async () => {
   const clock = new ManualClock();
   const never = source('never', clock, Infinity);
 
@@ -50,7 +50,7 @@ it('nothing is looked at for longer than five minutes, nor more often than each 
   expect([never.looked.length, clock.pendingTimers]).toEqual([before, 0]);
 });
 
-it('a source that never comes is not waited for', async () => {
+it('does not wait for sources that cannot appear later', async () => {
   const clock = new ManualClock();
 
   const chosen = chooseSource([source('a', clock, 1, false), source('b', clock, 1, false)], {

@@ -16,8 +16,8 @@ function fetcher() {
   return { clock, said, http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }) };
 }
 
-describe('GET', () => {
-  it('is repeated for errors of the server, after pauses that double', async () => {
+describe('Fetcher', () => {
+  it('retries server errors with exponential backoff', async () => {
     const answers = [500, 503, 'there'];
     await using service = await localService(() => answers.shift());
     const { clock, said, http } = fetcher();
@@ -36,7 +36,7 @@ describe('GET', () => {
     ]);
   });
 
-  it('ends after fifteen attempts, with pauses of five seconds at most', async () => {
+  it('gives up after 15 attempts, with delays of at most five seconds', async () => {
     await using service = await localService(() => 500);
     const { clock, http } = fetcher();
 
@@ -49,7 +49,7 @@ describe('GET', () => {
     expect(clock.slept.slice(0, 8)).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000]);
   });
 
-  it('is not repeated for what is not there', async () => {
+  it('does not retry a 404 response', async () => {
     await using service = await localService({});
     const { clock, http } = fetcher();
 
@@ -65,14 +65,14 @@ describe('GET', () => {
     ['', 'URL is empty. Skipping.'],
     ['ftp://127.0.0.1/x', 'URL ftp://127.0.0.1/x does not have a valid HTTP scheme. Skipping.'],
     ['user-data', 'URL user-data does not have a valid HTTP scheme. Skipping.'],
-  ])('of %j is refused at once', async (url, message) => {
+  ])('rejects the URL %j without sending a request', async (url, message) => {
     const { said, http } = fetcher();
 
     await expect(http.get(url)).rejects.toMatchObject({ code: 'E_FETCH', message });
     expect(said).toEqual([]);
   });
 
-  it('waits ten seconds for an answer', async () => {
+  it('times out after ten seconds without a response', async () => {
     const server = createServer(() => undefined).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { clock, http } = fetcher();
@@ -88,7 +88,7 @@ describe('GET', () => {
     server.close();
   });
 
-  it('shows user and password to the server alone', async () => {
+  it("sends the URL's credentials to the server, but does not log the password", async () => {
     await using service = await localService((_path, { headers }) =>
       headers.authorization === `Basic ${Buffer.from('me:secret').toString('base64')}` ? 'x' : 401,
     );
@@ -100,7 +100,7 @@ describe('GET', () => {
   });
 });
 
-describe('a proxy', () => {
+describe('proxyFromEnvironment', () => {
   const environment = {
     HTTP_PROXY: 'http://proxy:1',
     https_proxy: 'proxy:2',
@@ -119,17 +119,17 @@ describe('a proxy', () => {
     ['http://127.0.0.1/', undefined],
     ['http://localhost:1/', undefined],
     ['http://[::1]/', undefined],
-  ])('before %s is %s', (url, proxy) => {
+  ])('routes %s through the proxy %s', (url, proxy) => {
     expect(proxyFrom(environment)(new URL(url))).toBe(proxy);
   });
 
-  it('may be given in lower case beside an empty variable', () => {
+  it('falls back to the lowercase variable if the uppercase one is empty', () => {
     const both = { HTTP_PROXY: '', http_proxy: 'http://b.example' };
 
     expect(proxyFrom(both)(new URL('http://a.example/'))).toBe('http://b.example');
   });
 
-  it('is before nothing where the environment has none, or excepts all', () => {
+  it('uses no proxy if none is set or NO_PROXY is *', () => {
     expect(proxyFrom({})(new URL('http://a.example/'))).toBeUndefined();
     expect(
       proxyFrom({ ...environment, NO_PROXY: '*' })(new URL('http://a.example/')),

@@ -10,7 +10,7 @@ import { localService } from '../support/servers.js';
 const userData =
   '#cloud-config\nwrite_files: [{path: /a, content: "$public_ipv4 $private_ipv4"}]\n';
 
-describe('a config drive', () => {
+describe('config drive', () => {
   const drive = {
     'openstack/latest/user_data': userData,
     'openstack/latest/meta_data.json': JSON.stringify({
@@ -19,7 +19,7 @@ describe('a config drive', () => {
     }),
   };
 
-  it('gives the host name and keys', async () => {
+  it('provides the hostname and SSH keys', async () => {
     const { code, tree } = await applyOn(drive, '-from-configdrive=@');
 
     expect(code).toBe(0);
@@ -28,13 +28,13 @@ describe('a config drive', () => {
     expect(tree).toContain('/authorized_keys 600\nssh-rsa AAAAB3NzaC1yc2E= m\n');
   });
 
-  it('may be empty', async () => {
+  it('accepts an empty drive', async () => {
     const { code, tree } = await applyOn({ 'openstack/other': '' }, '-from-configdrive=@');
 
     expect([code, tree]).toEqual([0, '']);
   });
 
-  it("keeps the user's host name, and says that there are two", async () => {
+  it('prefers the hostname in the user-data, and logs a warning', async () => {
     const { stderr, tree } = await applyOn(
       { ...drive, 'openstack/latest/user_data': '#cloud-config\nhostname: own\n' },
       '-from-configdrive=@',
@@ -47,7 +47,7 @@ describe('a config drive', () => {
   });
 });
 
-it('a config drive has the network of the machine as text, and nothing from elsewhere', () => {
+it('reads the network configuration from the config drive, but never from outside it', () => {
   using folder = temporaryFolder();
   const drive = join(folder.path, 'drive');
   put(folder.path, 'secret', 'secret');
@@ -63,7 +63,7 @@ it('a config drive has the network of the machine as text, and nothing from else
   expect(networkOf('../../secret')).toBeUndefined();
 });
 
-describe("the folder of Azure's agent", () => {
+describe('Azure agent directory', () => {
   const shared = (instance: string): string =>
     `\uFEFF<?xml version="1.0" encoding="utf-8"?>
 <SharedConfig version="1.0.0.0" goalStateIncarnation="1">
@@ -77,7 +77,7 @@ describe("the folder of Azure's agent", () => {
 </SharedConfig>`;
   const agent = { provisioned: '', CustomData: userData };
 
-  it('gives the addresses of this instance', async () => {
+  it('provides the addresses of the current instance', async () => {
     const endpoints =
       '<Endpoint name="a" loadBalancedPublicAddress="none" />' +
       '<Endpoint name="b" loadBalancedPublicAddress="198.51.100.1:22" isPublic="true"></Endpoint>' +
@@ -92,11 +92,11 @@ describe("the folder of Azure's agent", () => {
     expect(tree).toContain('/a 644\n198.51.100.1 10.0.0.1==');
   });
 
-  it('without the description of the machine gives user-data alone', async () => {
+  it('provides only user-data if SharedConfig.xml is missing', async () => {
     expect((await applyOn(agent, '-from-waagent=@')).tree).toContain('/a 644\n ');
   });
 
-  it('with broken XML ends the run, with the line', async () => {
+  it('fails on malformed XML, and reports the line', async () => {
     const { code, stderr } = await applyOn(
       { ...agent, 'SharedConfig.xml': '<SharedConfig>\n<Instances a>' },
       '-from-waagent=@',
@@ -109,7 +109,7 @@ describe("the folder of Azure's agent", () => {
   });
 });
 
-describe("VMware's environment of a machine", () => {
+describe('VMware OVF environment', () => {
   const ovf = (properties: Readonly<Record<string, string>>): string =>
     `<?xml version="1.0" encoding="UTF-8"?>
 <Environment xmlns="http://schemas.dmtf.org/ovf/environment/1" xmlns:oe="http://schemas.dmtf.org/ovf/environment/1">
@@ -130,7 +130,7 @@ ${Object.entries(properties)
     'interface.1.ip.0.address': '10.0.0.1/8',
     'interface.1.ip.1.address': '10.0.0.2/8',
     'interface.3.role': 'nobody',
-    'interface.3.name': 'behind a gap',
+    'interface.3.name': 'after a gap',
     'interface.3.ip.0.address': '10.0.0.3/8',
     'coreos.config.data': Buffer.from(userData).toString('base64'),
     'coreos.config.data.encoding': 'base64',
@@ -139,7 +139,7 @@ ${Object.entries(properties)
   const applyGuest = (properties: Readonly<Record<string, string>>) =>
     applyOn({ 'ovf-env.xml': ovf(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
 
-  it('gives user-data, host name and addresses by the roles of interfaces', async () => {
+  it("provides user-data, the hostname, and addresses according to each interface's role", async () => {
     const { code, tree } = await applyGuest(guest);
 
     expect(code).toBe(0);
@@ -151,14 +151,14 @@ ${Object.entries(properties)
     [{ 'interface.0.role': 'spare' }, 'unrecognized role: "spare"'],
     [{ 'interface.0.ip.0.address': '198.51.100.1' }, 'invalid CIDR address: 198.51.100.1'],
     [{ 'interface.0.ip.0.address': '198.51.100.1/33' }, 'invalid CIDR address: 198.51.100.1/33'],
-  ])('with %j ends the run', async (change, why) => {
+  ])('fails on the invalid property %j', async (change, why) => {
     const { code, stderr } = await applyGuest({ ...guest, ...change });
 
     expect(code).toBe(1);
     expect(stderr).toContain(`Failed fetching meta-data from datasource: ${why}\n`);
   });
 
-  it('may name a URL for the user-data', async () => {
+  it('fetches the user-data from coreos.config.url', async () => {
     await using service = await localService({ '/u?a=1&b=2': userData });
     const url = `${service.root}u?a=1&amp;b=2`;
 
@@ -169,11 +169,11 @@ ${Object.entries(properties)
   });
 });
 
-describe('the command line of the kernel', () => {
+describe('kernel command line', () => {
   it.each([
     ['cloud-config-url=X', 1],
     ['root=/dev/sda cloud_config-url=/nothing cloud-config_url=X quiet', 1],
-  ])('%s names the URL', async (line, asked) => {
+  ])('fetches the URL given in %s', async (line, asked) => {
     await using service = await localService({ '/u': '#cloud-config\nhostname: net\n' });
 
     const { code, tree } = await applyOn(
@@ -187,7 +187,7 @@ describe('the command line of the kernel', () => {
   });
 
   it.each(['cloud-config-url', 'cloud-config-url=a cloud-config-url=', 'Cloud-Config-URL=a', ''])(
-    '%j names none, and nobody waits for one',
+    'fails immediately if %j contains no URL',
     async (line) => {
       const { code, stderr } = await applyOn({ 'proc/cmdline': line }, '-from-proc-cmdline');
 

@@ -24,7 +24,7 @@ it.each([
   ['Laptop', '-from-cloudsigma-metadata', /this machine is not a CloudSigma server/],
   ['Laptop', '-from-vmware-guestinfo', /not a VMware guest; pass .* -from-vmware-ovf-env=FILE/],
   ['VMware7,1', '-from-vmware-guestinfo', /needs vmware-rpctool from open-vm-tools; pass /],
-])('on a %s, %s is refused at once', async (product, flag, why) => {
+])('fails immediately on a %s machine with %s', async (product, flag, why) => {
   const { code, stderr } = await applyAt(product, flag);
 
   expect(code).toBe(1);
@@ -32,7 +32,7 @@ it.each([
   expect(stderr).toMatch(/^No datasources available in time$/m);
 });
 
-describe("a guest of VMware with VMware's tools", () => {
+describe('a VMware guest with vmware-rpctool', () => {
   const config = '#cloud-config\nwrite_files: [{path: /a, content: "$private_ipv4"}]';
   const keys = {
     hostname: 'guest',
@@ -42,14 +42,14 @@ describe("a guest of VMware with VMware's tools", () => {
     'interface.0.ip.0.address': '10.0.0.1/8',
   };
 
-  it('has its keys one by one', async () => {
+  it('queries the guestinfo keys individually', async () => {
     const { tree } = await applyAt('VMware7,1', '-from-vmware-guestinfo', keys);
 
     expect(tree).toContain('/a 644\n10.0.0.1==');
     expect(tree).toContain('/etc/hostname 644\nguest\n');
   });
 
-  it('has them in an OVF environment, which counts more', async () => {
+  it('prefers the OVF environment to individual keys', async () => {
     const ovfEnv =
       '<Environment><PropertySection><Property key="guestinfo.hostname" value="ovf"/>' +
       '</PropertySection></Environment>';

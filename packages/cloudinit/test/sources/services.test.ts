@@ -32,7 +32,7 @@ const amazon = {
 };
 
 describe('EC2', () => {
-  it('gives the host name, addresses and keys of the machine', async () => {
+  it("provides the machine's hostname, addresses and SSH keys", async () => {
     const { code, stderr, tree, asked } = await applyFrom('-from-ec2-metadata', amazon);
 
     expect(code).toBe(0);
@@ -54,7 +54,7 @@ describe('EC2', () => {
     expect(asked.slice(0, 2)).toEqual([ec2(''), ec2('user-data')]);
   });
 
-  it('may know nothing but that it is there: addresses come from the environment then', async () => {
+  it('falls back to the environment for addresses if the service has no metadata', async () => {
     const { code, tree } = await applyFrom('-from-ec2-metadata', {
       [ec2('')]: '',
       [ec2('user-data')]: userData,
@@ -65,7 +65,7 @@ describe('EC2', () => {
     expect(tree).not.toContain('/etc/hostname');
   });
 
-  it('with a list of keys that is none ends the run', async () => {
+  it('fails on a malformed list of public keys', async () => {
     const { code, stderr, tree } = await applyFrom('-from-ec2-metadata', {
       ...amazon,
       [ec2('meta-data/public-keys')]: '0 mine',
@@ -78,7 +78,7 @@ describe('EC2', () => {
     expect(tree).toBe('');
   });
 
-  it('is asked for nothing but user-data by -validate', async () => {
+  it('fetches no metadata with -validate', async () => {
     await using service = await localService({ ...amazon, [ec2('user-data')]: '#!/bin/sh\n' });
 
     const { code } = await runProgram(['-validate', `-from-ec2-metadata=${service.root}`]);
@@ -88,7 +88,7 @@ describe('EC2', () => {
   });
 });
 
-it('GCE answers to those who ask for Google', async () => {
+it('sends the Metadata-Flavor header that GCE requires', async () => {
   using folder = temporaryFolder();
   const instance = '/computeMetadata/v1/instance/';
   const answers: Readonly<Record<string, string>> = {
@@ -125,7 +125,7 @@ const droplet = {
 };
 
 describe('DigitalOcean', () => {
-  it('gives the first addresses of both sides, in their shortest form', async () => {
+  it('provides the first public and private addresses, in their shortest form', async () => {
     const { code, tree } = await applyFrom('-from-digitalocean-metadata', {
       '/metadata/v1': 'id\nhostname\n',
       '/metadata/v1/user-data': userData,
@@ -138,7 +138,7 @@ describe('DigitalOcean', () => {
     expect(tree).toContain('/authorized_keys 600\nssh-rsa AAAAB3NzaC1yc2E= a\n==');
   });
 
-  it('with broken JSON ends the run', async () => {
+  it('fails on malformed JSON', async () => {
     const { code, stderr } = await applyFrom('-from-digitalocean-metadata', {
       '/metadata/v1': '',
       '/metadata/v1.json': '{',
@@ -149,7 +149,7 @@ describe('DigitalOcean', () => {
   });
 });
 
-it('Packet gives the last address of each kind', async () => {
+it('uses the last address of each kind in Packet metadata', async () => {
   const address = (family: number, isPublic: boolean, text: string) => ({
     address_family: family,
     public: isPublic,

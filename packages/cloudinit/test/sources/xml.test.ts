@@ -3,7 +3,7 @@ import { randomPrng, seededPrng } from '@corral/kit';
 import { expect, it } from 'vitest';
 import { elementsAt, parseXml } from '../../src/sources/xml.js';
 
-it('knows names without prefixes, entities, comments, CDATA and both quotes', () => {
+it('handles namespace prefixes, entities, comments, CDATA and both quote styles', () => {
   const root = parseXml(
     '<?xml version="1.0"?><!DOCTYPE a>\n<n:a><!-- <b x="no"/> --><![CDATA[<b x="no"/>]]>\n' +
       `<n:b x='"' n:y = "&lt;&amp;&#65;&#x42;&nope;" /></n:a>\n`,
@@ -23,14 +23,14 @@ it.each([
   ['<a/>\n</a>', 2],
   ['<a x=1/>', 1],
   ['\n<a <b/>', 2],
-])('%j is refused with its line', (text, line) => {
+])('rejects %j and reports the line', (text, line) => {
   expect(() => parseXml(text)).toThrow(`line ${line}: the XML is not well-formed`);
 });
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
 const seeds = Number(process.env['CORRAL_SEEDS'] ?? 300);
 
-it('reads or refuses whatever it gets', () => {
+it('parses or cleanly rejects random input', () => {
   const parts = '< > / a b:c = " \' \n <a> </a> <a\tx="1"/> <!-- --> &#x1;'.split(' ');
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const prng = seededPrng(seed);
@@ -46,6 +46,6 @@ it('reads or refuses whatever it gets', () => {
   }
 });
 
-it('takes no longer for what looks like an attribute for ever', () => {
+it('rejects an unterminated tag with many attributes without hanging', () => {
   expect(() => parseXml(`<a${' x="1"'.repeat(50_000)}${' '.repeat(50_000)}`)).toThrow('line 1');
 });

@@ -41,7 +41,7 @@ export class V3Client implements Disposable {
     stream.send(request);
     stream.end();
     const answer = await stream.next();
-    if (answer === undefined) throw new CallFailure(0, 'no answer');
+    if (answer === undefined) throw new CallFailure(0, 'no response');
     await stream.next();
     return answer;
   }
@@ -82,11 +82,11 @@ export class V3Stream<Request extends object, Response extends object> {
     stream.on('error', (error: Error) => (this.#failure ??= new CallFailure(-1, error.message)));
     stream.on('close', () => {
       this.#isOver = true;
-      stream.emit('news');
+      stream.emit('activity');
     });
     stream.on('data', (chunk: Buffer) => {
       this.#bytes = Buffer.concat([this.#bytes, chunk]);
-      stream.emit('news');
+      stream.emit('activity');
     });
   }
 
@@ -112,7 +112,7 @@ export class V3Stream<Request extends object, Response extends object> {
       }
       if (this.#failure !== undefined && this.#isOver) throw this.#failure;
       if (this.#isOver) return undefined;
-      await once(this.raw, 'news');
+      await once(this.raw, 'activity');
     }
   }
 }

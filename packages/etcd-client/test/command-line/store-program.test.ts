@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { foundProgram } from '../../src/command-line/store-program.js';
 import { newFolder } from '../support/fakes.js';
 
-it('is the command beside etcdctl', () => {
+it("finds the store's executable next to etcdctl", () => {
   const installed = newFolder();
   writeFileSync(join(installed, 'etcd2'), '');
 
   expect(foundProgram('etcd2', installed)).toEqual([join(installed, 'etcd2')]);
 });
 
-it('is the file of the package, where a folder has the name of the command', () => {
+it("uses the package's .mjs file when the command's name is taken by a directory", () => {
   const programs = newFolder();
   mkdirSync(join(programs, 'etcd2'));
   writeFileSync(join(programs, 'etcd2.mjs'), '');
@@ -22,7 +22,7 @@ it('is the file of the package, where a folder has the name of the command', () 
   expect(foundProgram('etcd2', newFolder(), programs)).toEqual(words);
 });
 
-it('is looked for on PATH where nothing lies beside etcdctl, and for what a user names', () => {
+it('leaves the lookup to PATH for other programs, and when the store is not next to etcdctl', () => {
   const programs = newFolder();
   writeFileSync(join(programs, 'sh'), '');
 

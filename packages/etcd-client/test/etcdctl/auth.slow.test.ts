@@ -8,12 +8,12 @@ import { fakeMember, sendJson } from '../support/fakes.js';
 import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-describe('the process', () => {
+describe('the password prompt', () => {
   it.each([
     ['the first of two lines', 'pw\nmore\n', 'pw'],
-    ['a line without an end', 'p w', 'p w'],
-    ['nothing', '', ''],
-  ])('asks for a password and takes %s', async (_what, input, password) => {
+    ['a line without a newline', 'p w', 'p w'],
+    ['empty input', '', ''],
+  ])('reads the password from %s', async (_what, input, password) => {
     const member = await fakeMember((response) => sendJson(response, 200, { members: [] }));
     const words = ['--no-sync', 'user', 'add', 'bob'];
     const child = startEtcdctl(words, { ETCDCTL_ENDPOINTS: member.url, ETCDCTL_API: '2' });
@@ -28,7 +28,7 @@ describe('the process', () => {
   });
 });
 
-describe('ours alone', () => {
+describe('improvements over the original etcdctl', () => {
   let server: RunningServer;
   // On a busy machine, hashing a password exceeds etcdctl's default timeout of two seconds.
   const patient = ['--timeout', '60s', '--total-timeout', '60s'];
@@ -44,7 +44,7 @@ describe('ours alone', () => {
   });
   afterAll(() => server.stop());
 
-  it('takes a list of roles with commas, as the guide of etcd 2.3 shows it', async () => {
+  it('accepts a comma-separated list of roles, as the etcd 2.3 guide shows', async () => {
     const granted = await run('-u root:r user grant bob --roles a,b,');
     const revoked = await run('-u root:r user revoke bob --roles a,b');
     const empty = await run('-u root:r user grant bob --roles ,');
@@ -61,13 +61,13 @@ describe('ours alone', () => {
     '-u root:no role list',
     'member add x http://127.0.0.1:1',
     '-u bob:pw member update 1 http://127.0.0.1:1',
-  ])('tells why, where etcdctl says "unexpected status code 401": %s', async (line) => {
+  ])('prints the reason in place of "unexpected status code 401": %s', async (line) => {
     const ran = await run(line);
 
     expect(ran).toEqual({ stdout: '', stderr: 'Insufficient credentials\n', code: 1 });
   });
 
-  it('shows no password with --debug', async () => {
+  it('redacts passwords in --debug output', async () => {
     const line = '--debug -u root:secret1 user add x:secret2';
 
     const ran = await run(line);
@@ -76,7 +76,7 @@ describe('ours alone', () => {
     expect(ran.stderr).not.toContain('secret');
   });
 
-  it('takes user and password from ETCDCTL_USERNAME, as etcdctl 3.4 does', async () => {
+  it('reads the user and password from ETCDCTL_USERNAME, as etcdctl 3.4 does', async () => {
     const environment = { ETCDCTL_USERNAME: 'root:r' };
 
     const ran = await run('user list', environment);

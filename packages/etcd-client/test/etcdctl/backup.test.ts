@@ -13,7 +13,7 @@ it.each<[readonly string[], readonly string[]]>([
     ['-backup-wal-dir', '/x', '--data-dir', '-d', '-wal-dir', '/w', '-backup-dir', '/b'],
     ['--data-dir=-d', '--wal-dir=/w', '--backup-dir=/b', '--backup-wal-dir=/x'],
   ],
-])('backup %j is done by etcd2, and no member is asked', async (words, expected) => {
+])('delegates backup %j to etcd2 without contacting a member', async (words, expected) => {
   const started: unknown[] = [];
 
   const ran = await ours(['backup', ...words], {
@@ -28,13 +28,13 @@ it.each<[readonly string[], readonly string[]]>([
   expect(ran).toEqual({ stdout: '', stderr: '', code: 0 });
 });
 
-it('backup ends with 1 when etcd2 does not end with 0', async () => {
+it('exits with 1 when etcd2 fails', async () => {
   const ran = await ours(['backup'], { runProgram: () => Promise.resolve(2) });
 
   expect(ran).toEqual({ stdout: '', stderr: '', code: 1 });
 });
 
-it('backup without etcd2 says what is missing', async () => {
+it('reports that etcd2 is missing', async () => {
   const ran = await ours(['backup'], {
     runProgram: () => Promise.reject(new Error('spawn etcd2 ENOENT')),
   });

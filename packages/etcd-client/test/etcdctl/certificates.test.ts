@@ -11,10 +11,10 @@ const serve = (wanted: Wanted): ReturnType<typeof fakeCertified> =>
     response.end('{"action":"get","node":{"key":"/a","value":"here"}}');
   });
 
-describe.runIf(opensslFound)('a server certificate', () => {
+describe.runIf(opensslFound)('certificate verification', () => {
   const get = ['--no-sync', 'get', '/a'];
 
-  it('that is signed with SHA-1 is refused where only its CA is named, with the cure', async () => {
+  it('rejects a SHA-1 server certificate with advice if only its CA is in the CA file', async () => {
     const { url: endpoints, ca } = await serve({ digest: 'sha1' });
 
     const ran = await ours(['--ca-file', ca, ...get], { endpoints });
@@ -22,7 +22,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     expect(ran.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
 
-  it('that is signed with SHA-1 is taken where it is named beside its CA', async () => {
+  it('accepts a SHA-1 server certificate that is in the CA file along with its CA', async () => {
     const { url: endpoints, ca, cert } = await serve({ digest: 'sha1' });
     appendFileSync(ca, readFileSync(cert));
 
@@ -31,7 +31,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     expect(ran).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
   });
 
-  it('of a CA that is not named is refused, with the cure', async () => {
+  it('rejects a server certificate from an unknown CA with advice', async () => {
     const { url: endpoints } = await serve({});
 
     const ran = await ours(get, { endpoints });
@@ -40,7 +40,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     expect(ran.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
   });
 
-  it('that has expired is refused with that reason', async () => {
+  it('rejects an expired server certificate and says so', async () => {
     const { url: endpoints, ca } = await serve({ days: 0 });
 
     const ran = await ours(['--ca-file', ca, ...get], { endpoints });
@@ -48,7 +48,7 @@ describe.runIf(opensslFound)('a server certificate', () => {
     expect(ran.stderr).toContain('certificate has expired. The server needs a new certificate');
   });
 
-  it('of etcdctl itself is named where its file holds none', async () => {
+  it('reports a --cert-file that contains no certificate', async () => {
     const { url: endpoints, ca, cert } = await serve({});
     const key = cert.replace(/crt$/, 'key');
 

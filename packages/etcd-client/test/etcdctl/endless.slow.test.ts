@@ -59,7 +59,7 @@ async function untilLines(
   return { printed: stdout.trim().split('\n').sort(), stderr, end };
 }
 
-describe.runIf(installed(realEtcdctl))('until SIGINT', () => {
+describe.runIf(installed(realEtcdctl))('commands that run until SIGINT', () => {
   it.each<[string, number]>([
     ['watch --forever --after-index FIRST /w/a', 3],
     ['watch --forever --recursive --after-index FIRST /w', 8],
@@ -68,7 +68,7 @@ describe.runIf(installed(realEtcdctl))('until SIGINT', () => {
     ['exec-watch --after-index=FIRST --recursive /w -- /bin/sh -c PRINT', 4],
     ['exec-watch --after-index=FIRST --recursive /w -- echo a', 4],
     ['cluster-health --forever', 5],
-  ])('%s is the same from both', async (line, lines) => {
+  ])('match the real etcdctl: %s', async (line, lines) => {
     const words = line
       .split(' ')
       .map((word) => word.replace('FIRST', first).replace('PRINT', print));

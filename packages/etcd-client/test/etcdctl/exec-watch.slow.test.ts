@@ -61,7 +61,7 @@ const changes: readonly Change[] = [
 ];
 
 describe('exec-watch', () => {
-  it('starts the program for each change with its description, and passes over directories', async () => {
+  it('starts the program with each change in its environment, and skips directories', async () => {
     const member = await history(changes);
 
     const ran = await execWatch(member, ['exec-watch', '--recursive', '/a', '--', 'sh', '-c'], 2);
@@ -94,7 +94,7 @@ describe('exec-watch', () => {
     expect(member.seen.at(2)?.path).toBe('/v2/keys/a?recursive=true&wait=true&waitIndex=5');
   });
 
-  it('--after-index N begins with N + 1, not one later', async () => {
+  it('starts at N + 1 with --after-index N', async () => {
     const member = await history(changes);
 
     const words = ['exec-watch', '--after-index', '4', '/a', '--', 'x'];
@@ -104,7 +104,7 @@ describe('exec-watch', () => {
   });
 
   it.each([[['exec-watch']], [['exec-watch', '/a']], [['exec-watch', '/a', '--']]])(
-    '%j lacks a key or a command',
+    'rejects %j, which lacks a key or a command',
     async (words) => {
       const member = await history([]);
 
@@ -118,7 +118,7 @@ describe('exec-watch', () => {
     },
   );
 
-  it('ends with 1 when the program cannot be started', async () => {
+  it('exits with 1 when the program cannot be started', async () => {
     const member = await history(changes);
 
     const ran = await ours(['exec-watch', '/a', '--', 'no-such-program'], {
@@ -133,7 +133,7 @@ describe('exec-watch', () => {
     });
   });
 
-  it('ends with 4 when the history is gone', async () => {
+  it('exits with 4 when the history has been cleared', async () => {
     const member = await fakeMember((response, { path }) => {
       if (path.startsWith('/v2/members')) sendJson(response, 200, { members: [] });
       else {
@@ -151,7 +151,7 @@ describe('exec-watch', () => {
     ]);
   });
 
-  it('as a process hands its output and environment on, and ends with 0 on SIGINT', async () => {
+  it('shares its output and environment with the program, and exits with 0 on SIGINT', async () => {
     const member = await history(changes.filter(({ dir }) => dir !== true));
     const script = 'echo $ETCD_WATCH_ACTION $ETCD_WATCH_MODIFIED_INDEX $ETCD_WATCH_KEY $FROM_US';
     const child = startEtcdctl(

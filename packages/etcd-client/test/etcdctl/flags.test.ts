@@ -24,7 +24,7 @@ function single(values: FlagValues): unknown {
   return Object.fromEntries([...values].map(([name, given]) => [name, given.join(' | ')]));
 }
 
-describe('a command line', () => {
+describe('parseCommandLine', () => {
   it.each<[string, unknown]>([
     ['get /a', [{}, 'get', {}, ['/a']]],
     [
@@ -54,7 +54,7 @@ describe('a command line', () => {
     ['get /a --help', [{}, 'get', { help: 'true' }, ['/a']]],
     ['member', [{}, 'member', {}, []]],
     ['member --help', [{}, 'member', { help: 'true' }, []]],
-  ])('%j is read as etcdctl reads it', (line, expected) => {
+  ])('parses %j as etcdctl does', (line, expected) => {
     expect(parsed(line)).toEqual(expected);
   });
 
@@ -66,11 +66,11 @@ describe('a command line', () => {
     ['--no-sync=x get /a', 'invalid boolean value "x" for -no-sync: parse error'],
     ['get --quorum= /a', 'invalid boolean value "" for -quorum: parse error'],
     ['member --bogus', 'flag provided but not defined: -bogus'],
-  ])('%j is refused with a reason', (line, message) => {
+  ])('rejects %j with a reason', (line, message) => {
     expect(parsed(line)).toBe(`E_ETCDCTL_USAGE: ${message}`);
   });
 
-  it('every command is in the help, and has one of its own', () => {
+  it('lists every command in the help, and has help for individual commands', () => {
     const missing = Object.keys(commands).filter((name) => {
       const [first = '', second] = name.split(' ');
       const listed = second === undefined ? globalHelp() : (commandHelp(first) ?? '');
@@ -90,7 +90,7 @@ it.each<[string, number | string]>([
   ['1.5h', 5_400_000],
   ['5', 'invalid value "5" for flag -timeout: parse error'],
   ['s', 'invalid value "s" for flag -timeout: parse error'],
-])('the duration %s is %s', (text, expected) => {
+])('parses the duration %s as %s', (text, expected) => {
   const line = parseCommandLine(['--timeout', text, 'get', '/a']);
   const read = (): number => readDuration(line, 'timeout', 7);
 
@@ -98,7 +98,7 @@ it.each<[string, number | string]>([
   else expect(read).toThrow(expected);
 });
 
-it('a number that is none is refused by the name of its flag', () => {
+it('names the flag when it rejects an invalid number', () => {
   const line = parseCommandLine(['set', '--ttl', 'abc', '/a', '1']);
 
   expect(() => readNumber(line, 'ttl')).toThrow('invalid value "abc" for flag -ttl: parse error');

@@ -156,23 +156,26 @@ describe.each(readdirSync(folder))('%s', (file) => {
   });
 });
 
-describe('auth.txt while ETCDCTL_API is unset', () => {
-  it.each([ourEtcd, ...(etcdFound ? [realEtcd] : [])])('works as before on %s', async (program) => {
-    const server = await startServer(program);
-    onTestFinished(() => server.stop());
-    const differing: string[] = [];
+describe('auth.txt with ETCDCTL_API unset', () => {
+  it.each([ourEtcd, ...(etcdFound ? [realEtcd] : [])])(
+    'matches the v2 recordings on %s',
+    async (program) => {
+      const server = await startServer(program);
+      onTestFinished(() => server.stop());
+      const differing: string[] = [];
 
-    for (const { line, recorded, ours: own } of readGoldens(join(folder, 'auth.txt'))) {
-      const answer = await runLine(oursOnBoth, line, server, undefined);
-      if (!isDeepStrictEqual(answer, own?.answer ?? recorded)) differing.push(line);
-    }
+      for (const { line, recorded, ours: own } of readGoldens(join(folder, 'auth.txt'))) {
+        const answer = await runLine(oursOnBoth, line, server, undefined);
+        if (!isDeepStrictEqual(answer, own?.answer ?? recorded)) differing.push(line);
+      }
 
-    // The role root always exists in v2, but the command succeeds because it adds the role to v3.
-    expect(differing).toEqual(['role add root']);
-  });
+      // The role root always exists in v2, but the command succeeds because it adds the role to v3.
+      expect(differing).toEqual(['role add root']);
+    },
+  );
 });
 
-it('the records are many, each line once, and a difference is one', () => {
+it('has more than 180 recordings, and every declared difference really differs', () => {
   const goldens = readdirSync(folder).flatMap((file) => readGoldens(join(folder, file)));
 
   const same = goldens.filter(({ recorded, ours: own }) => {

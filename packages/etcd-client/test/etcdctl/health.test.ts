@@ -21,7 +21,7 @@ async function sharedBy(peerUrl: string): Promise<FakeMember> {
   return member;
 }
 
-it('does not call a stopped member healthy because another answers at its address', async () => {
+it('reports a stopped member as unreachable even if another member responds at its address', async () => {
   const { url } = await sharedBy(await refusingUrl());
 
   const ran = await ours(['cluster-health'], { endpoints: url });
@@ -35,7 +35,7 @@ it('does not call a stopped member healthy because another answers at its addres
   });
 });
 
-it('calls a member healthy that is there, behind an address that it shares', async () => {
+it('reports a running member behind a shared address as healthy', async () => {
   const b = await fakeMember((response) => sendJson(response, 200, { etcdserver: '2.3.8' }));
   const { url } = await sharedBy(b.url);
 
@@ -44,7 +44,7 @@ it('calls a member healthy that is there, behind an address that it shares', asy
   expect([ran.code, ran.stdout]).toEqual([0, expect.stringContaining('cluster is healthy\n')]);
 });
 
-it('calls a member healthy whose peers only speak TLS that a client does not share', async () => {
+it("reports a member as healthy when the client's TLS handshake with its peer port fails", async () => {
   const b = await fakeMember((response) => sendJson(response, 200, {}));
   const { url } = await sharedBy(b.url.replace('http:', 'https:'));
 

@@ -35,7 +35,7 @@ async function imported(
 }
 
 describe('import', () => {
-  it('copies every key but hidden ones and empty directories', async () => {
+  it('copies all keys except hidden ones and empty directories', async () => {
     const path = snapshot({
       CurrentVersion: 2,
       Root: directory({
@@ -63,7 +63,7 @@ describe('import', () => {
     ]);
   });
 
-  it('--hidden adds what is named, a key or all below a directory', async () => {
+  it('also copies the hidden keys and directories named by --hidden', async () => {
     const root = directory({
       _etcd: directory({ registry: directory({ one: file('1') }) }),
       a: directory({ _lock: file('me') }),
@@ -78,7 +78,7 @@ describe('import', () => {
     expect(missing.stderr).toContain('Error:  100: Key not found (/_none)\n');
   });
 
-  it('raises a short time to live, also one that is over, to 300 seconds and keeps a long one', async () => {
+  it('raises short and expired TTLs to 300 seconds, and keeps long ones', async () => {
     const path = snapshot({
       Root: directory({
         long: file('1', '2999-01-01T00:00:00Z'),
@@ -98,18 +98,22 @@ describe('import', () => {
   });
 
   it.each<[string, unknown, string]>([
-    ['no JSON', 'abc', 'cannot recover the snapshot file: it is not a JSON object with a "Root"'],
     [
-      'other JSON',
+      'invalid JSON',
+      'abc',
+      'cannot recover the snapshot file: it is not a JSON object with a "Root"',
+    ],
+    [
+      'JSON that is not a snapshot',
       { Root: 7 },
       'cannot recover the snapshot file: it is not a JSON object with a "Root"',
     ],
     [
-      'a damaged node',
+      'a corrupt node',
       { Root: directory({ a: 1 }) },
       'cannot recover the snapshot file: one of its nodes is not a JSON object',
     ],
-  ])('refuses %s and writes nothing', async (_what, content, message) => {
+  ])('rejects %s and writes nothing', async (_what, content, message) => {
     const { ran, keys, stderr } = await imported(snapshot(content));
 
     expect(ran).toEqual({ code: 1, stdout: '' });
@@ -117,7 +121,7 @@ describe('import', () => {
     expect(keys).toEqual([]);
   });
 
-  it('refuses a file above the limit', async () => {
+  it('rejects a file above the size limit', async () => {
     const path = snapshot('');
     truncateSync(path, 256 * 2 ** 20 + 1);
 
@@ -127,7 +131,7 @@ describe('import', () => {
     expect(stderr).toBe(`cannot read snapshot file ${path}: larger than the limit of 256 MiB\n`);
   });
 
-  it('says what is missing before it asks any member', async () => {
+  it('reports a missing flag or file before it contacts a member', async () => {
     const nowhere = { endpoints: 'http://127.0.0.1:1' };
 
     const none = await ours(['import'], nowhere);
@@ -141,7 +145,7 @@ describe('import', () => {
     expect(gone.stderr).toBe('cannot read snapshot file /nowhere/x.snap\n');
   });
 
-  it('ends with 1 at the first key that is refused', async () => {
+  it('exits with 1 at the first key that the cluster rejects', async () => {
     const path = snapshot({ Root: directory({ a: file('1'), b: file('2') }) });
     const member = await fakeMember((response, { path: asked }) => {
       if (asked === '/v2/members') sendJson(response, 200, { members: [] });

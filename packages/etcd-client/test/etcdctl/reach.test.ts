@@ -24,19 +24,22 @@ describe('--discovery-srv', () => {
     [['-D', 'herd.test'], {}],
     [['--discovery-srv=herd.test', '--endpoints', 'http://127.0.0.1:1'], {}],
     [[], { ETCDCTL_DISCOVERY_SRV: 'herd.test', ETCDCTL_ENDPOINTS: 'http://127.0.0.1:1' }],
-  ])('%j with %j asks what the records name', async (words, environment) => {
-    const member = await fakeMember((response) => sendJson(response, 200, written));
-    const { hostname, port } = new URL(member.url);
-    const resolveSrv = dns({
-      '_etcd-client._tcp.herd.test': [{ name: hostname, port: Number(port) }],
-    });
+  ])(
+    'uses the endpoints from the SRV records given flags %j and environment %j',
+    async (words, environment) => {
+      const member = await fakeMember((response) => sendJson(response, 200, written));
+      const { hostname, port } = new URL(member.url);
+      const resolveSrv = dns({
+        '_etcd-client._tcp.herd.test': [{ name: hostname, port: Number(port) }],
+      });
 
-    const ran = await ours([...words, '--no-sync', 'get', '/a'], { environment, resolveSrv });
+      const ran = await ours([...words, '--no-sync', 'get', '/a'], { environment, resolveSrv });
 
-    expect(ran).toMatchObject({ code: 0, stderr: '' });
-  });
+      expect(ran).toMatchObject({ code: 0, stderr: '' });
+    },
+  );
 
-  it('makes https of the secure service, and takes both', async () => {
+  it('uses https for the TLS service, and combines both services', async () => {
     const resolveSrv = dns({
       '_etcd-client-ssl._tcp.herd.test': [{ name: '127.0.0.1', port: 1 }],
       '_etcd-client._tcp.herd.test': [{ name: '127.0.0.1.', port: 2 }],
@@ -49,7 +52,7 @@ describe('--discovery-srv', () => {
     expect(ran.stderr).toContain('https://127.0.0.1:1, http://127.0.0.1:2');
   });
 
-  it('without any records ends with 1 and names both questions', async () => {
+  it('exits with 1 and names both lookups when there are no records', async () => {
     const ran = await ours(['-D', 'herd.test', 'get', '/a'], { resolveSrv: dns({}) });
 
     expect(ran).toEqual({
@@ -79,7 +82,7 @@ function secureMember(authority: Authority, pair: Pair): Promise<string> {
 }
 
 describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
-  it('are shown and checked, as flags and as variables', async () => {
+  it('work both as flags and as environment variables', async () => {
     const endpoints = await secureMember(ca!, server!);
     const flags = ['--cert-file', client!.cert, '--key-file', client!.key, '--ca-file', ca!.cert];
     const variables = {
@@ -115,13 +118,16 @@ describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
       'tls: private key does not match public key',
     ],
     [['--cert-file', text, '--key-file', text], {}, 'tls: failed to use certificate and key: '],
-  ])('%j with %j ends with 1 before anybody is asked', async (words, environment, message) => {
-    const member = await fakeMember((response) => sendJson(response, 200, written));
+  ])(
+    'exit with 1 before any request given flags %j and environment %j',
+    async (words, environment, message) => {
+      const member = await fakeMember((response) => sendJson(response, 200, written));
 
-    const ran = await ours([...words, 'get', '/a'], { endpoints: member.url, environment });
+      const ran = await ours([...words, 'get', '/a'], { endpoints: member.url, environment });
 
-    expect(ran).toMatchObject({ code: 1, stdout: '' });
-    expect(ran.stderr).toContain(message);
-    expect(member.seen).toEqual([]);
-  });
+      expect(ran).toMatchObject({ code: 1, stdout: '' });
+      expect(ran.stderr).toContain(message);
+      expect(member.seen).toEqual([]);
+    },
+  );
 });

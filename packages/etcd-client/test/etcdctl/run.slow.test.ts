@@ -34,7 +34,7 @@ const one = (own: string): Member[] => [
   { id: 'a1', name: 'n1', peerURLs: ['http://p1'], clientURLs: [own] },
 ];
 
-describe('endpoints', () => {
+describe('endpoint selection', () => {
   it.each([
     [['--endpoints', 'GOOD', 'get', '/a'], { ETCDCTL_ENDPOINTS: 'BAD' }],
     [['get', '/a'], { ETCDCTL_ENDPOINTS: 'GOOD', ETCDCTL_ENDPOINT: 'BAD' }],
@@ -44,7 +44,7 @@ describe('endpoints', () => {
     [['get', '/a'], { ETCDCTL_PEERS: 'GOOD' }],
     [['--endpoints', 'BAD, GOOD,', 'get', '/a'], {}],
     [['--endpoints', 'GOOD-WITHOUT-SCHEME', 'get', '/a'], {}],
-  ])('%j with %j come in the order of etcdctl', async (words, environment) => {
+  ])("follows etcdctl's precedence for flags %j and environment %j", async (words, environment) => {
     const good = (await cluster(one)).url;
     const bad = await refusingUrl();
     const put = (text: string): string =>
@@ -61,7 +61,7 @@ describe('endpoints', () => {
     expect(ran).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
 
-  it('are learned from the members first, but not with --no-sync', async () => {
+  it('syncs the endpoints from the members first, unless --no-sync is set', async () => {
     const advertised = await cluster(one);
     const given = await cluster(() => one(advertised.url));
 
@@ -72,7 +72,7 @@ describe('endpoints', () => {
     expect(given.seen.map((seen) => seen.path)).toEqual(['/v2/members', '/v2/keys/b']);
   });
 
-  it('that are given still serve when the members advertise what nobody can reach', async () => {
+  it('falls back to the configured endpoints when the advertised ones are unreachable', async () => {
     const nowhere = await refusingUrl();
     const given = await cluster(() => one(nowhere));
 
@@ -81,7 +81,7 @@ describe('endpoints', () => {
     expect(ran).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
 
-  it('inside a node are dialled through the link of that node', async () => {
+  it("dials through the node's link when running inside a node", async () => {
     const member = await cluster(one);
     const { port } = new URL(member.url);
     const environment = { CORRAL_DIAL: '0.0', ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` };
@@ -98,7 +98,7 @@ describe('endpoints', () => {
     ]);
   });
 
-  it('that freeze end the command after its total time-out', async () => {
+  it('fails after --total-timeout when the endpoint is frozen', async () => {
     const frozen = await fakeTcp(() => undefined);
     const run = (...words: string[]): Promise<unknown> =>
       ours(['--total-timeout', '300ms', ...words], { endpoints: frozen.url });
@@ -108,7 +108,7 @@ describe('endpoints', () => {
     expect(await run('--no-sync', 'get', '/a')).toEqual({ stdout: '', stderr: text, code: 4 });
   });
 
-  it('are given up after --timeout each: a read goes on, a write is unknown', async () => {
+  it('gives up on an endpoint after --timeout, so a read fails over and a write has an unknown outcome', async () => {
     const frozen = await fakeTcp(() => undefined);
     const member = await cluster(one);
     const words = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
@@ -127,7 +127,7 @@ describe('endpoints', () => {
   });
 });
 
-it('--debug prints every request as a curl command that makes it', async () => {
+it('prints every request as an equivalent curl command with --debug', async () => {
   const member = await cluster(one);
   const gone = await refusingUrl();
   const run = async (...words: string[]): Promise<string[]> => {
@@ -159,7 +159,7 @@ it('--debug prints every request as a curl command that makes it', async () => {
 });
 
 describe('writes', () => {
-  it('whose outcome is unknown say so and exit with 4, sent once', async () => {
+  it('are sent only once, and report an unknown outcome with exit code 4', async () => {
     const member = await fakeMember((response, { method }) => {
       if (method === 'GET') sendJson(response, 200, { members: one('http://127.0.0.1:1') });
       else response.socket?.destroy();
@@ -173,7 +173,7 @@ describe('writes', () => {
   });
 });
 
-describe('a cluster without an answer', () => {
+describe('Raft errors', () => {
   it.each([
     [
       'etcdserver: no leader',
@@ -188,7 +188,7 @@ describe('a cluster without an answer', () => {
     // For a write, "no leader" means not accepted, whereas a timeout means possibly applied.
     ['etcdserver: no leader', 'set', 'Error:  client: etcd cluster is unavailable'],
     ['etcdserver: request timed out', 'set', 'The write may still be applied\n'],
-  ])('that says "%s" to %s is told apart by its cause', async (cause, command, text) => {
+  ])('reports "%s" for %s with its own message', async (cause, command, text) => {
     const member = await fakeMember((response, { path }) => {
       if (path === '/v2/members') sendJson(response, 200, { members: [] });
       else
@@ -216,7 +216,7 @@ describe('cluster-health', () => {
       { id: 'c3', peerURLs: [], clientURLs: third },
     ];
 
-  it('tells healthy, unreachable and silent members apart, and exits with 5', async () => {
+  it('distinguishes healthy, unreachable and unpublished members, and exits with 5', async () => {
     const gone = await refusingUrl();
     const member = await cluster(three(gone, []), { health: true });
 
@@ -235,7 +235,7 @@ describe('cluster-health', () => {
     });
   });
 
-  it('with no healthy member is unavailable', async () => {
+  it('reports the cluster as unavailable when no member is healthy', async () => {
     const member = await cluster(one, { health: 'false' });
 
     const ran = await ours(['cluster-health'], { endpoints: member.url });
@@ -247,7 +247,7 @@ describe('cluster-health', () => {
     });
   });
 
-  it('--forever ends with the signal', async () => {
+  it('stops on abort with --forever', async () => {
     const member = await cluster(one);
     const controller = new AbortController();
     const running = ours(['cluster-health', '--forever'], {
@@ -262,13 +262,13 @@ describe('cluster-health', () => {
   });
 });
 
-describe('member', () => {
+describe('member commands', () => {
   const two = (own: string): Member[] => [
     ...one(own),
     { id: 'b2', name: '', peerURLs: ['http://p2', 'http://p3'] },
   ];
 
-  it('list shows the leader and who has not started', async () => {
+  it('marks the leader and unstarted members in the list', async () => {
     const member = await cluster(two);
 
     const ran = await ours(['member', 'list'], { endpoints: member.url });
@@ -279,7 +279,7 @@ describe('member', () => {
     );
   });
 
-  it('list without a leader fails', async () => {
+  it('fails to list members while there is no leader', async () => {
     const member = await fakeMember((response, { path }) => {
       if (path.endsWith('leader')) sendJson(response, 503, { message: 'During election' });
       else sendJson(response, 200, { members: [] });
@@ -294,7 +294,7 @@ describe('member', () => {
     });
   });
 
-  it('add prints what the new member is started with', async () => {
+  it('prints the environment variables for starting an added member', async () => {
     const member = await cluster(two);
 
     const ran = await ours(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
@@ -306,7 +306,7 @@ describe('member', () => {
     );
   });
 
-  it('remove and update act by id; a name gets a hint', async () => {
+  it('removes and updates a member by ID, and gives a hint for a name', async () => {
     const member = await cluster(one);
     const run = (...words: string[]): Promise<unknown> =>
       ours(['member', ...words], { endpoints: member.url });
@@ -329,7 +329,7 @@ describe('member', () => {
     ]);
   });
 
-  it('a change that is refused prints the reason of the server', async () => {
+  it("prints the server's reason for a rejected change", async () => {
     const member = await fakeMember((response, { method }) => {
       if (method === 'GET') sendJson(response, 200, { members: [] });
       else sendJson(response, 409, { message: 'peerURL exists' });
@@ -341,8 +341,8 @@ describe('member', () => {
   });
 });
 
-describe('the process', () => {
-  it('reads a value from standard input as it is', async () => {
+describe('the etcdctl process', () => {
+  it('reads a value from standard input unchanged', async () => {
     const member = await cluster(one);
     const child = startEtcdctl(['set', '/a'], { ETCDCTL_ENDPOINTS: member.url });
 
@@ -353,7 +353,7 @@ describe('the process', () => {
     expect(member.seen.at(-1)?.body).toBe('value=two%0Alines%0A');
   });
 
-  it('ends a watch with exit code 0 on SIGINT, and the poll with it', async () => {
+  it('closes the long poll of a watch and exits with 0 on SIGINT', async () => {
     let closed = (): void => undefined;
     const pollEnded = new Promise<void>((resolve) => (closed = resolve));
     const member = await fakeMember((response, { path }) => {
@@ -375,13 +375,13 @@ describe('the process', () => {
   });
 });
 
-it('tells a version of 2.3 and helps without a command', async () => {
+it('prints version 2.3.8, and prints help when no command is given', async () => {
   expect((await ours(['--version'])).stdout).toBe('etcdctl version 2.3.8\n');
   expect((await ours([])).stdout).toContain('cluster-health');
   expect(await ours(['help'])).toEqual(await ours(['-h']));
 });
 
-it('an unknown command exits with 3 and E_ETCDCTL_EXIT never shows', async () => {
+it('exits with 3 on an unknown command, without printing an internal error code', async () => {
   const ran = await ours(['exec'], { endpoints: 'http://127.0.0.1:1' });
 
   expect(ran).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });

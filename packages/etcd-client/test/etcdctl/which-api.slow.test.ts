@@ -6,7 +6,7 @@ import { apiOf } from '../../src/etcdctl/which-api.js';
 import { ourEtcd, ourNewerEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-describe('the API of a command line', () => {
+describe('API selection', () => {
   it.each([
     ['set /a 1', '2'],
     ['mk /a 1 --ttl 5', '2'],
@@ -24,7 +24,7 @@ describe('the API of a command line', () => {
     ['version', '3'],
     ['nonsense', '2'],
     ['', '2'],
-  ])('%s is that of v%s, also where the variable names the other', (line, api) => {
+  ])('runs "%s" as v%s even if ETCDCTL_API names the other API', (line, api) => {
     const words = line.split(' ').filter((word) => word !== '');
 
     expect([undefined, '2', '3'].map((variable) => apiOf(words, variable))).toEqual([
@@ -52,7 +52,7 @@ describe('the API of a command line', () => {
     ['member list -w table', '3'],
     ['--write-out json get a', '3'],
     ['member add n4 --peer-urls=http://h:1', '3'],
-  ])('%s follows the variable, and without one is that of v%s', (line, api) => {
+  ])('lets ETCDCTL_API decide for "%s", and defaults to v%s', (line, api) => {
     const words = line.split(' ');
 
     expect([undefined, '2', '3'].map((variable) => apiOf(words, variable))).toEqual([
@@ -72,12 +72,12 @@ describe('the API of a command line', () => {
     ['--user root:pw role grant app --path /a --read', '2'],
     ['--user root:pw member add n4 http://h:1', '2'],
     ['--user root:pw member remove a1', '3'],
-  ])('%s is that of v%s: credentials decide only when the rest fits both', (line, api) => {
+  ])('runs "%s" as v%s, using the credential flags only as a tiebreaker', (line, api) => {
     expect(apiOf(line.split(' '))).toBe(api);
   });
 });
 
-describe('etcdctl', () => {
+describe('etcdctl against a server with both APIs', () => {
   let server: RunningServer;
   beforeAll(async () => {
     server = await startServer(ourEtcd);
@@ -87,7 +87,7 @@ describe('etcdctl', () => {
   const run = (line: string, api?: string): Ran =>
     runWith({ ETCDCTL_ENDPOINTS: server.clientUrl, ...(api && { ETCDCTL_API: api }) }, line);
 
-  it('takes commands of both, and finds a key wherever it is', () => {
+  it('accepts the commands of both APIs, and finds a key in either', () => {
     expect(run('set /old 1')).toEqual([0, '1\n', '']);
     expect(run('put new 2')).toEqual([0, 'OK\n', '']);
     expect(run('get /old')).toEqual([0, '1\n', '']);
@@ -96,7 +96,7 @@ describe('etcdctl', () => {
     expect(run('--help')[1]).toContain('ETCDCTL_API=3 etcdctl --help');
   });
 
-  it('with a variable is the one that it names', () => {
+  it('uses only the API that ETCDCTL_API names', () => {
     run('put only-in-3 2');
 
     expect(run('put a 1', '2')).toEqual([3, '', "No help topic for 'put'\n"]);
@@ -110,7 +110,7 @@ describe('etcdctl', () => {
   });
 });
 
-describe('etcdctl at a server without the v2 API', () => {
+describe('etcdctl against a server without the v2 API', () => {
   let server: RunningServer;
   beforeAll(async () => {
     server = await startServer(ourNewerEtcd);
@@ -119,7 +119,7 @@ describe('etcdctl at a server without the v2 API', () => {
 
   const run = (line: string): Ran => runWith({ ETCDCTL_ENDPOINTS: server.clientUrl }, line);
 
-  it('takes a command that both have for that of v3', () => {
+  it('falls back to v3 for a command that both APIs have', () => {
     run('put a 1');
 
     expect(run('get a')).toEqual([0, 'a\n1\n', '']);
@@ -127,7 +127,7 @@ describe('etcdctl at a server without the v2 API', () => {
     expect(run('member list')).toEqual([0, expect.stringContaining(', started, m1, '), '']);
   });
 
-  it('tells what the server lacks where v2 is meant', () => {
+  it('reports the missing API when the command line requires v2', () => {
     const url = server.clientUrl;
 
     const all = [

@@ -57,53 +57,53 @@ describe.each(programs)('%s', (program) => {
       'OK\nk\xfe1\n1\n',
     ],
     ['a range', `etcdctl get "k$(b 376)" "k$(b 377)" --keys-only`, 'k\xfe1\n\n'],
-    ['-w json', `etcdctl get "k$(b 377)" -w json`, '"kvs":[{"key":"a/8=","'],
-    ['-w fields', `etcdctl get "k$(b 377)" -w fields`, '"Key" : "k\\xff"\n'],
-    ['--hex', `etcdctl get "k$(b 377)" --hex`, '\\x6b\\xff\n\\x32\n'],
-    ['del', `etcdctl del "k$(b 377)"`, '1\n'],
+    ['-w json output', `etcdctl get "k$(b 377)" -w json`, '"kvs":[{"key":"a/8=","'],
+    ['-w fields output', `etcdctl get "k$(b 377)" -w fields`, '"Key" : "k\\xff"\n'],
+    ['--hex output', `etcdctl get "k$(b 377)" --hex`, '\\x6b\\xff\n\\x32\n'],
+    ['the key of del', `etcdctl del "k$(b 377)"`, '1\n'],
     [
       'a transaction with escapes',
       `printf 'val("k\\\\xfe1") = "1"\\n\\nput "t\\\\xfd" "\\\\xff"\\n\\n\\n' | etcdctl txn; etcdctl get --prefix t`,
       'SUCCESS\n\nOK\nt\xfd\n\xff\n',
     ],
     [
-      'a transaction with the bytes themselves',
+      'a transaction with literal bytes',
       `printf "\\nput T\\375 '\\377'\\n\\n\\n" | etcdctl txn; etcdctl get --prefix T`,
       'SUCCESS\n\nOK\nT\xfd\n\xff\n',
     ],
     [
-      'the right to a key',
+      'a permission',
       `etcdctl role add r; etcdctl role grant-permission r read --prefix "g$(b 377)"; etcdctl role get r`,
       '\t[g\xff, h) (prefix g\xff)\n',
     ],
     [
-      'a lock, and the program that it runs',
+      'a lock name and its program arguments',
       `etcdctl lock "L$(b 377)" -- sh -c 'printf "%s\\n" "$ETCD_LOCK_KEY" "$1"' x "$(b 376) '%\\\\
 "`,
       "\xfe '%\\\n\n",
     ],
     [
-      'a watch by a variable',
+      'ETCDCTL_WATCH_KEY',
       `etcdctl put "w$(b 377)" 1 >/dev/null
       ETCDCTL_WATCH_KEY="w$(b 377)" etcdctl watch --rev 1 -- sh -c 'echo "$ETCD_WATCH_KEY"; kill $PPID'`,
       'PUT\nw\xff\n1\n"w\\xff"\n',
     ],
     [
-      'what etcd 2 keeps, with the v2 API',
+      'v2 commands, as far as etcd 2 does',
       `export ETCDCTL_API=2; etcdctl() { '${program}' --total-timeout=60s --timeout=60s "$@"; }; etcdctl set "/a$(b 376)" "$(b 377)1"; printf "\\3772" | etcdctl set /in; etcdctl get "/a$(b 376)"`,
       '\xef\xbf\xbd1\n\xef\xbf\xbd2\n\xef\xbf\xbd1\n',
     ],
-    ['U+FFFD itself', 'etcdctl put f "\ufffd"; etcdctl get f', 'f\n\xef\xbf\xbd\n'],
+    ['a literal U+FFFD', 'etcdctl put f "\ufffd"; etcdctl get f', 'f\n\xef\xbf\xbd\n'],
     [
-      'empty arguments',
+      'a command line with empty arguments',
       `etcdctl put e "" --; etcdctl put -- "e$(b 377)" ""; etcdctl get --prefix e`,
       'e\n\ne\xff\n\n',
     ],
-  ])('keeps %s', (_, line, shown) => {
+  ])('preserves raw bytes in %s', (_, line, shown) => {
     expect(shell(line)).toContain(shown);
   });
 
-  it('keeps them in an argument of 100,000 bytes', () => {
+  it('preserves raw bytes in an argument of 100,000 bytes', () => {
     shell('etcdctl put long "$(head -c 100000 /dev/zero | tr "\\\\0" "\\\\377")"');
     shell('etcdctl get long --print-value-only >long');
 
@@ -115,7 +115,7 @@ describe.each(programs)('%s', (program) => {
   });
 });
 
-it('a user whose name or password is no UTF-8 is refused, and not made with another one', async () => {
+it('rejects a user name or password that is not valid UTF-8 instead of altering it', async () => {
   const server = await startServer(ourEtcd);
   try {
     for (const word of ['u\udcff:p', 'u:p\udcff']) {

@@ -33,23 +33,26 @@ const shown = [
   `--key=${write('ann-key', own.key)}`,
 ];
 
-describe.each(installed(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])('with %s', (program) => {
-  let member: RunningServer;
-  const asAnn = (...words: readonly string[]): Promise<Ran> =>
-    ours([...shown, ...words], { endpoints: member.secureUrl, environment: patient });
-  beforeAll(async () => {
-    member = await startServer(program, files);
-    for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
-      await ours(line.split(' '), { endpoints: member.clientUrl, environment: patient });
-    }
-  });
-  afterAll(() => member.stop());
+describe.each(installed(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
+  'client certificates against %s',
+  (program) => {
+    let member: RunningServer;
+    const asAnn = (...words: readonly string[]): Promise<Ran> =>
+      ours([...shown, ...words], { endpoints: member.secureUrl, environment: patient });
+    beforeAll(async () => {
+      member = await startServer(program, files);
+      for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
+        await ours(line.split(' '), { endpoints: member.clientUrl, environment: patient });
+      }
+    });
+    afterAll(() => member.stop());
 
-  it('etcdctl is the user that it names, or the one of its certificate', async () => {
-    const put = await asAnn('--user=root:root', 'put', 'a', '1');
-    const refused = await asAnn('get', 'a');
+    it("authenticates as --user if given, and otherwise as the certificate's user", async () => {
+      const put = await asAnn('--user=root:root', 'put', 'a', '1');
+      const refused = await asAnn('get', 'a');
 
-    expect(put).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
-    expect(refused.stderr).toBe('Error: etcdserver: permission denied\n');
-  });
-});
+      expect(put).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
+      expect(refused.stderr).toBe('Error: etcdserver: permission denied\n');
+    });
+  },
+);

@@ -7,7 +7,7 @@ const nobody = 'http://127.0.0.1:1';
 const get = ['--endpoints', nobody, '--command-timeout=10ms', 'get', 'a'];
 const conflict = 'conflicting environment variable "ETCDCTL_ENDPOINTS" is shadowed';
 
-it('is refused, also when the variable is empty', async () => {
+it('rejects a flag whose variable is also set, even to an empty value', async () => {
   for (const endpoints of [nobody, '']) {
     const { code, stderr } = await ours(get, { endpoints });
 
@@ -16,7 +16,7 @@ it('is refused, also when the variable is empty', async () => {
   }
 });
 
-it('is taken where Corral has set the variable, until a person sets it, too', async () => {
+it('accepts the flag if Corral set the variable, unless the user has changed it', async () => {
   const environment = withMarks({ ETCDCTL_ENDPOINTS: 'http://127.0.0.1:2' });
 
   expect((await ours(get, { environment })).stderr).not.toContain(conflict);
@@ -24,7 +24,7 @@ it('is taken where Corral has set the variable, until a person sets it, too', as
   expect((await ours(get, { environment: changed })).stderr).toContain(conflict);
 });
 
-it('does not concern a command that asks nobody', async () => {
+it('ignores the conflict for a command that needs no server', async () => {
   const { code } = await ours(['version', '--endpoints', nobody], { endpoints: nobody });
 
   expect(code).toBe(0);

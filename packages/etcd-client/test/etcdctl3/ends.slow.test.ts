@@ -19,7 +19,7 @@ function begin(...words: readonly string[]) {
   return { child, shown: () => shown, ended: once(child, 'exit') };
 }
 
-it.each(['SIGINT', 'SIGTERM'] as const)('a watch ends by %s', async (signal) => {
+it.each(['SIGINT', 'SIGTERM'] as const)('terminates a watch by re-raising %s', async (signal) => {
   const { child, shown, ended } = begin('watch', 'w', '--rev', '1');
   const put = begin('put', 'w', '1');
   await put.ended;
@@ -33,6 +33,6 @@ it.each([
   [['sh', '-c', 'exit 7'], 7],
   [['sh', '-c', 'kill -9 $$'], 255],
   [['no-such-program'], 1],
-])('lock ends as %j did', async (program, code) => {
+])('derives the exit code of lock from its program %j', async (program, code) => {
   expect(await begin('lock', 'L', '--', ...program).ended).toEqual([code, null]);
 });

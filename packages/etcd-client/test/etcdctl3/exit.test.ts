@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { Flags } from '../../src/etcdctl3/flags.js';
 
-it('a value of the wrong kind ends the command with its code and a reason', () => {
+it('throws an Exit with an exit code and a reason for a flag value of the wrong type', () => {
   const flags = new Flags([{ name: 'limit', kind: 'int', fallback: '0', usage: 'keys at most' }]);
 
   expect(() => flags.set('limit', 'many')).toThrow(

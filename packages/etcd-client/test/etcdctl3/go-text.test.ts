@@ -10,16 +10,16 @@ it.each([
   ['\u00ff\u00c3', '"\\xff\\xc3"'],
   [bytes('grün 日本 😀'), bytes('"grün 日本 😀"')],
   [bytes('\u200b'), '"\\u200b"'],
-])('%j is written as %s, and read again', (text, written) => {
+])('quotes %j as %s, and unquotes it again', (text, written) => {
   expect(quoted(text)).toBe(written);
   expect(unquoted(written)).toBe(text);
 });
 
-it.each(['', 'a', '"a', '"\\q"', '"a"b"'])('%j is no quoted text', (text) => {
+it.each(['', 'a', '"a', '"\\q"', '"a"b"'])('does not unquote %j', (text) => {
   expect(unquoted(text)).toBeUndefined();
 });
 
-it('figures are those of the original', () => {
+it('formats durations and sizes as the original does', () => {
   expect([0.0125, 2.5, 1_234.5].map(durationText)).toEqual(['12.5µs', '2.5ms', '1.2345s']);
   expect([9, 32_768, 1_240_000, 104_857_600].map(sizeText)).toEqual([
     '9 B',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { endText, startFailure } from '../../src/etcdctl3/program-end.js';
 
-it('the end of a program has the words of Go', () => {
+it("formats a program's exit status as Go does", () => {
   expect([7, -9, -15, -40].map(endText)).toEqual([
     'exit status 7',
     'signal: killed',
@@ -10,7 +10,7 @@ it('the end of a program has the words of Go', () => {
   ]);
 });
 
-it('so has the reason why there was no beginning', () => {
+it('formats a failure to start a program as Go does', () => {
   const failed = (code: string): Error => Object.assign(new Error('it failed'), { code });
 
   expect(startFailure('x', failed('ENOENT'))).toBe('exec: "x": executable file not found in $PATH');

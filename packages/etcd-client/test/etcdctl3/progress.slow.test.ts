@@ -6,7 +6,7 @@ import { ourNewerEtcd, startServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
 
-it('a watch tells its progress before anybody writes, and nothing of what was before it', async () => {
+it('reports progress before the first write, and omits changes from before the watch', async () => {
   const often = ['--watch-progress-notify-interval=100ms'];
   const server = await startServer(ourNewerEtcd, undefined, often);
   onTestFinished(() => server.stop());

@@ -56,7 +56,7 @@ function begin(
   return { shown: () => shown, stop: () => interrupted.abort(), ended };
 }
 
-it('get tells keys apart by the revisions at which they were made and changed', async () => {
+it('filters get results by create and mod revision', async () => {
   const json = await etcdctl('put', 'rev/a', '1', '-w', 'json');
   const first = Number(/"revision":(\d+)/.exec(json.stdout)?.[1]);
   await etcdctl('put', 'rev/b', '1');
@@ -73,7 +73,7 @@ it('get tells keys apart by the revisions at which they were made and changed', 
 });
 
 describe('watch', () => {
-  it('prints changes from a revision on, until it is interrupted', async () => {
+  it('prints changes from a revision until it is interrupted', async () => {
     await etcdctl('put', 'w/a', '1');
     const json = await etcdctl('get', 'w/a', '-w', 'json');
     const [, revision = ''] = /"mod_revision":(\d+)/.exec(json.stdout) ?? [];
@@ -86,7 +86,7 @@ describe('watch', () => {
     expect(await watch.ended).toBe(130);
   });
 
-  it('runs a program for each change, and ends when that fails', async () => {
+  it('runs a program for each change, and exits when the program fails', async () => {
     const ran: unknown[] = [];
     const words = ['watch', 'x', '--rev=1', '--', 'program', '--flag'];
     const watch = begin(words, {
@@ -106,7 +106,7 @@ describe('watch', () => {
     expect(watch.shown()).toContain('command ["program" "--flag"] error (exit status 1)\n');
   });
 
-  it('takes several watches line by line', async () => {
+  it('reads several watch commands in interactive mode', async () => {
     await etcdctl('put', 'i/a', '1');
     const lines = ['watch i/a --rev 1', 'what', 'watch --prefix i/b --rev 1', 'watch'];
     const watch = begin(['watch', '-i'], { lines });
@@ -121,7 +121,7 @@ describe('watch', () => {
     );
   });
 
-  it('says that the wanted history is gone', async () => {
+  it('reports that the requested revision has been compacted', async () => {
     await etcdctl('put', 'c', '1');
     const [, revision = ''] = /"revision":(\d+)/.exec(
       (await etcdctl('get', 'c', '-w', 'json')).stdout,
@@ -150,14 +150,14 @@ describe('watch', () => {
       { ETCDCTL_WATCH_RANGE_END: 'b' },
       'ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="b"',
     ],
-  ])('%s with %o is refused', async (words, environment, why) => {
+  ])('rejects %s with environment %o', async (words, environment, why) => {
     const ran = await ours(words, { endpoints: server.clientUrl, environment });
 
     expect(ran).toEqual({ stdout: '', stderr: `Error: ${why}\n`, code: 128 });
   });
 });
 
-it('downgrade asks, and tells why there is no way back', async () => {
+it('sends downgrade requests and reports why a downgrade is rejected', async () => {
   const lines = ['validate 3.5', 'enable 3.x', 'cancel', 'validate'];
   const [older, none, cancelled, nothing] = await Promise.all(
     lines.map((line) => etcdctl('downgrade', ...line.split(' '), '--max-request-bytes=9')),
@@ -170,7 +170,7 @@ it('downgrade asks, and tells why there is no way back', async () => {
 });
 
 describe('lock', () => {
-  it('is held by one at a time, and left with the program', async () => {
+  it('has one holder at a time, and is released when the program exits', async () => {
     const first = begin(['lock', 'L']);
     await until('the lock', () => first.shown().startsWith('L/'));
     const ran: (string | undefined)[] = [];
@@ -196,9 +196,9 @@ describe('lock', () => {
   it.each([
     ['lock', 'M'],
     ['elect', 'M', 'two'],
-  ])('%s says that it was interrupted before its turn', async (...words) => {
+  ])('reports "context canceled" when %s is interrupted while waiting', async (...words) => {
     const first = begin(words);
-    await until('the first', () => first.shown().startsWith('M/'));
+    await until('the first holder', () => first.shown().startsWith('M/'));
     const second = begin(words);
     await until('the queue', async () => {
       return (await etcdctl('get', '--prefix', 'M/', '-w', 'json')).stdout.includes('"count":2');
@@ -213,7 +213,7 @@ describe('lock', () => {
 });
 
 describe('elect', () => {
-  it('shows who leads to those who listen', async () => {
+  it('prints each new leader to listeners', async () => {
     const listener = begin(['elect', '-l', 'E']);
     const first = begin(['elect', 'E', 'one']);
     const both = (name: string, one: Running): Promise<void> =>
@@ -233,7 +233,7 @@ describe('elect', () => {
 });
 
 describe('snapshot', () => {
-  it('is saved whole, and tells what it holds', async () => {
+  it('saves a complete snapshot and reports its status', async () => {
     const path = join(folder, 'snapshot.db');
     await etcdctl('put', 's', '1');
     const saved = await etcdctl('snapshot', 'save', path);
@@ -246,7 +246,7 @@ describe('snapshot', () => {
     expect(JSON.parse(status.stdout)).toMatchObject({ revision });
   });
 
-  it('ends when its member does not answer any more', async () => {
+  it('fails when the member stops responding', async () => {
     const { url } = await fakeMember((response, { path }) => {
       if (path === '/v3/maintenance/snapshot') response.writeHead(200).flushHeaders();
     });
@@ -258,7 +258,7 @@ describe('snapshot', () => {
     expect(existsSync(`${path}.part`)).toBe(false);
   });
 
-  it('of several endpoints, or of a file that is none, is refused', async () => {
+  it('rejects saving from several endpoints, and the status of a missing file', async () => {
     const twice = `${server.clientUrl},${server.clientUrl}`;
     const many = await ours(['snapshot', 'save', join(folder, 'x')], { endpoints: twice });
 
@@ -271,7 +271,7 @@ describe('snapshot', () => {
   });
 });
 
-it('make-mirror copies what is there, and what changes', async () => {
+it('copies existing keys and later changes with make-mirror', async () => {
   await etcdctl('put', 'from/a', '1');
   const words = ['make-mirror', server.clientUrl, '--prefix', 'from/', '--dest-prefix', 'to/'];
   const mirror = begin(words);
@@ -293,7 +293,7 @@ it('make-mirror copies what is there, and what changes', async () => {
   expect(await mirror.ended).toBe(130);
 });
 
-it('-w protobuf prints the message itself', async () => {
+it('prints the encoded message with -w protobuf', async () => {
   await etcdctl('put', 'p', '1');
   const output: Buffer[] = [];
   const stdout: Io['stdout'] = (bytes) => void output.push(Buffer.from(bytes as string));
@@ -305,7 +305,7 @@ it('-w protobuf prints the message itself', async () => {
   });
 });
 
-it('a cluster without the v3 API is told what it lacks', async () => {
+it('reports that a cluster does not serve the v3 API', async () => {
   const old = await fakeMember((response, { path }) => {
     if (path === '/version') sendJson(response, 200, { etcdserver: '2.3.8' });
     else response.writeHead(404).end('404 page not found\n');
@@ -320,7 +320,7 @@ it('a cluster without the v3 API is told what it lacks', async () => {
   );
 });
 
-it('check perf judges rate, slowest write and deviation', () => {
+it('evaluates throughput, the slowest write and the standard deviation in check perf', () => {
   const even = Array.from({ length: 60 * 150 }, () => 0.01);
 
   expect(judge(even, 150)).toEqual([

@@ -8,7 +8,7 @@ import type { AtTerminal } from '../support/terminal.js';
 
 const [ctrlC, ctrlD, ctrlU, backspace] = ['\x03', '\x04', '\x15', '\x7f'];
 
-describe.runIf(hasTerminals())('at a terminal', () => {
+describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   let server: RunningServer;
   const ran = (...words: string[]): ReturnType<typeof ours3> =>
     ours3(words, { endpoints: server.clientUrl, environment: patient });
@@ -44,9 +44,9 @@ describe.runIf(hasTerminals())('at a terminal', () => {
       prompts,
       'secret',
     ],
-    ['one that is typed ahead', '', [[first, 'secret\rsecret\r']], prompts, 'secret'],
+    ['a password that is typed ahead', '', [[first, 'secret\rsecret\r']], prompts, 'secret'],
     [
-      'corrections',
+      'a password with line editing',
       '',
       [
         [first, `x${ctrlU}secrex${backspace}t\r`],
@@ -56,7 +56,7 @@ describe.runIf(hasTerminals())('at a terminal', () => {
       'secret',
     ],
     [
-      'spaces and letters of all kinds',
+      'a password with spaces and non-ASCII letters',
       '',
       [
         [first, ' a ü \r'],
@@ -65,8 +65,14 @@ describe.runIf(hasTerminals())('at a terminal', () => {
       prompts,
       'a ü',
     ],
-    ['one without --interactive', '--interactive=false', [['', 'secret\r']], 'secret\n', 'secret'],
-  ])('user add takes %s', async (_, flag, answers, shown, password) => {
+    [
+      'a password with --interactive=false',
+      '--interactive=false',
+      [['', 'secret\r']],
+      'secret\n',
+      'secret',
+    ],
+  ])('accepts %s in user add', async (_, flag, answers, shown, password) => {
     const line = `${asRoot} user add u ${flag}`.trim();
     const added = await typed(line, answers);
     const asUser = await ran('--user=u', `--password=${password}`, 'get', 'a');
@@ -78,16 +84,16 @@ describe.runIf(hasTerminals())('at a terminal', () => {
 
   it.each<[string, string, number, string]>([
     ['an empty line', '\r', 128, 'Error: empty password\n'],
-    ['the end of the input', ctrlD, 128, 'Error: empty password\n'],
+    ['end of input', ctrlD, 128, 'Error: empty password\n'],
     ['Ctrl-C', `abc${ctrlC}`, 130, ''],
-  ])('user add makes no user at %s', async (_, keys, code, said) => {
+  ])('creates no user after %s', async (_, keys, code, said) => {
     const added = await typed(`${asRoot} user add none`, [['Password of none: ', keys]]);
 
     expect(added).toEqual({ shown: `Password of none: \n${said}`, code });
     expect((await etcdctl('user', 'list')).stdout).toBe('root\n');
   });
 
-  it('user passwd and --user ask for their passwords', async () => {
+  it('prompts for the passwords of user passwd and --user', async () => {
     await etcdctl('user', 'add', 'p:1');
     const changed = await typed('--user=root user passwd p --interactive=false', [
       ['Password: ', 'r\r2\r'],
@@ -99,14 +105,14 @@ describe.runIf(hasTerminals())('at a terminal', () => {
     expect(asUser.shown).toContain('permission denied');
   });
 
-  it('put takes a value up to Ctrl-D', async () => {
+  it('reads the value of put until Ctrl-D', async () => {
     const put = await typed(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
 
     expect(put.shown).toContain('OK\n');
     expect((await etcdctl('get', 'v')).stdout).toBe('v\none\ntwo\n\n');
   });
 
-  it('txn -i begins behind a password', async () => {
+  it('starts txn -i after a password prompt', async () => {
     const done = await typed('--user=root txn -i', [
       ['Password: ', 'r\r'],
       ['compares:', '\r'],
@@ -128,13 +134,13 @@ describe.runIf(hasTerminals())('at a terminal', () => {
       ],
       '\n^C',
     ],
-  ])('%s ends with Ctrl-C', async (line, answers, shown) => {
+  ])('exits %s on Ctrl-C', async (line, answers, shown) => {
     const ended = await typed(`${asRoot} ${line}`, answers);
 
     expect(ended).toEqual({ shown: expect.stringContaining(shown) as string, code: 130 });
   });
 
-  it('user add of the v2 API takes a password', async () => {
+  it('prompts for a password in the v2 user add', async () => {
     const added = await typed(
       '--total-timeout=60s --timeout=60s --username=root:r user add w',
       [['New password: ', ' a b \r']],

@@ -43,7 +43,7 @@ async function run(...words: readonly string[]) {
 }
 
 describe('etcdutl', () => {
-  it('tells what a snapshot holds', async () => {
+  it('reports the status of a snapshot', async () => {
     const simple = await run('snapshot', 'status', database);
     const json = await run('snapshot', 'status', database, '-w', 'json');
 
@@ -51,7 +51,7 @@ describe('etcdutl', () => {
     expect(JSON.parse(json.stdout)).toMatchObject({ revision: 5, totalKey: 1, version: '' });
   });
 
-  it('tells the hash of a history, as a whole or up to a revision', async () => {
+  it('hashes the whole history, or up to a revision', async () => {
     const [all, before] = await Promise.all([
       run('hashkv', database, '--write-out=json'),
       run('hashkv', '--rev=4', database),
@@ -67,7 +67,7 @@ describe('etcdutl', () => {
     expect((await run('hashkv', database, '--rev', '6')).stderr).toContain('is a future revision');
   });
 
-  it('restores a snapshot with the program of the store', async () => {
+  it("restores a snapshot by running the store's executable", async () => {
     const { code, started } = await run('snapshot', 'restore', 'x.db', '--data-dir', 'new');
 
     expect([code, started]).toEqual([0, [['etcd2', 'restore', '--data-dir=new', '--', 'x.db']]]);
@@ -88,14 +88,14 @@ describe('etcdutl', () => {
     [['snapshot', 'status'], folder, 'it is a directory'],
     [['hashkv'], folder, 'it is a directory'],
     [['snapshot', 'status'], '/dev/zero', 'it is not a regular file'],
-  ])('%j explains that it needs a file', async (words, path, why) => {
+  ])('explains that %j needs a regular file', async (words, path, why) => {
     expect(await run(...words, path)).toMatchObject({
       code: 1,
       stderr: `Error: Cannot read ${path} as an etcd database: ${why}.\n`,
     });
   });
 
-  it('says what cannot be done with a data folder', async () => {
+  it('explains why a data directory is not defragmented or migrated', async () => {
     const [own, real, none] = ['own', 'real', 'none'].map((name) => join(folder, name));
     mkdirSync(join(own!, 'member/wal'), { recursive: true });
     mkdirSync(join(real!, 'member/snap'), { recursive: true });
@@ -126,7 +126,7 @@ describe('etcdutl', () => {
       /^Error: unknown command "defrak" for "etcdutl"\n\nDid you mean this\?\n\tdefrag/,
     ],
     [['hashkv', '--no'], 1, /^Error: unknown flag: --no\nNAME:\n\thashkv - /],
-  ])('refuses %j', async (words, code, stderr) => {
+  ])('rejects %j', async (words, code, stderr) => {
     const ran = await run(...words);
 
     expect(ran.code).toBe(code);
@@ -134,7 +134,7 @@ describe('etcdutl', () => {
     else expect(ran.stderr).toMatch(stderr);
   });
 
-  it('helps, and tells its version', async () => {
+  it('prints its help and its version', async () => {
     expect((await run()).stdout).toContain('etcdutl - Operates on etcd data files');
     expect((await run('help', 'snapshot')).stdout).toMatch(/restore .*\n\tstatus /);
     expect((await run('hashkv', '-h')).stdout).toContain('\tetcdutl hashkv <filename> [flags]');

@@ -74,7 +74,8 @@ function runnerOf(run: (words: readonly string[], io: Io) => Promise<number>): R
         return Promise.resolve(input?.split('\n')[0] ?? '');
       },
       environment: { ETCDCTL_ENDPOINTS: endpoints, ...environment },
-      runProgram: options.runProgram ?? (() => Promise.reject(new Error('no program here'))),
+      runProgram:
+        options.runProgram ?? (() => Promise.reject(new Error('this test provides no runProgram'))),
       signal: options.signal ?? new AbortController().signal,
       ...(resolveSrv === undefined ? {} : { resolveSrv }),
     });

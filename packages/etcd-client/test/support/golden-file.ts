@@ -29,7 +29,8 @@ export function readGoldens(path: string): Golden[] {
     else if (mark === '$') {
       goldens.push({ remarks, line: rest, recorded: nothing, ours: undefined });
       remarks = [];
-    } else if (last === undefined) throw new Error(`${path}: "${text}" belongs to no line`);
+    } else if (last === undefined)
+      throw new Error(`${path}: "${text}" comes before the first command line`);
     else goldens[goldens.length - 1] = withPart(last, mark, rest, path);
   }
   return goldens;
@@ -55,7 +56,7 @@ function extended(ran: Ran, mark: string, text: string, path: string): Ran {
     case '=':
       return { ...ran, code: Number(text) };
     default:
-      throw new Error(`${path}: a line begins with "${mark}"`);
+      throw new Error(`${path}: unknown line marker "${mark}"`);
   }
 }
 

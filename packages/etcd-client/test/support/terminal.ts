@@ -41,8 +41,8 @@ export async function atTerminal(
     child.stdin.write(typed);
   }
   const end = /^([^]*)<(\d+)>\n[^]* (-?echo) /;
-  await until('the program to end', () => end.test(all));
+  await until('the program to exit', () => end.test(all));
   const [, shown = '', code, echo] = end.exec(all) ?? [];
-  if (echo !== 'echo') throw new Error(`the terminal shows nothing any more: ${all}`);
+  if (echo !== 'echo') throw new Error(`terminal echo was left off: ${all}`);
   return { shown, code: Number(code) };
 }

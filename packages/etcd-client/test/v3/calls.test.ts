@@ -20,8 +20,8 @@ const refusing = (status: number, failure: Failure): Promise<FakeMember> =>
 const hangingUp = (): Promise<FakeMember> =>
   fakeMember((response) => void response.socket?.destroy());
 
-describe('a write', () => {
-  it('goes to the next endpoint when the first takes no connection', async () => {
+describe('v3 writes', () => {
+  it('fail over to the next endpoint when a connection is refused', async () => {
     const second = await taking();
 
     const { revision, endpoint } = await client(await refusingUrl(), second.url).put('a', '1');
@@ -29,7 +29,7 @@ describe('a write', () => {
     expect([revision, endpoint]).toEqual([7, second.url]);
   });
 
-  it('is asked nowhere else when its answer is lost, and its outcome is unknown', async () => {
+  it('have an unknown outcome and are not retried when the response is lost', async () => {
     const [first, second] = [await hangingUp(), await taking()];
 
     const write = client(first.url, second.url).put('a', '1');
@@ -39,33 +39,40 @@ describe('a write', () => {
   });
 
   it.each([
-    ['a member that waits for others', 400, { code: 9, message: 'etcdserver: not capable: n2' }],
-    ['an older one that waits', 503, { code: 14, message: 'etcdserver: not capable: n2' }],
+    ['a member that is not capable yet', 400, { code: 9, message: 'etcdserver: not capable: n2' }],
+    [
+      'an older member that is not capable yet',
+      503,
+      { code: 14, message: 'etcdserver: not capable: n2' },
+    ],
     ['a member without a leader', 503, failures.noLeader],
     ['a learner', 400, failures.notForLearners],
     ['an older learner', 503, { ...failures.notForLearners, code: 14 }],
-  ])('goes on from %s', async (_, status, failure) => {
+  ])('fail over from %s', async (_, status, failure) => {
     const [first, second] = [await refusing(status, failure), await taking()];
 
     expect((await client(first.url, second.url).delete('a')).endpoint).toBe(second.url);
   });
 
-  it.each([400, 503])('to a learner alone is refused in its words (%i)', async (status) => {
-    const { url } = await refusing(status, failures.notForLearners);
+  it.each([400, 503])(
+    "fail with the learner's message when it is the only endpoint (status %i)",
+    async (status) => {
+      const { url } = await refusing(status, failures.notForLearners);
 
-    const write = client(url).put('a', '1');
+      const write = client(url).put('a', '1');
 
-    await expect(write).rejects.toMatchObject({
-      code: 'E_ETCD3_API',
-      message: failures.notForLearners.message,
-    });
-  });
+      await expect(write).rejects.toMatchObject({
+        code: 'E_ETCD3_API',
+        message: failures.notForLearners.message,
+      });
+    },
+  );
 
   it.each([
     [503, failures.timedOut, 'E_UNKNOWN_OUTCOME'],
     [408, failures.requestCanceled, 'E_UNKNOWN_OUTCOME'],
     [400, failures.duplicateKey, 'E_ETCD3_API'],
-  ])('that ends with %i (%o) has the code %s', async (status, failure, code) => {
+  ])('do not fail over after status %i (%o), and fail with %s', async (status, failure, code) => {
     const [first, second] = [await refusing(status, failure), await taking()];
 
     const error: unknown = await client(first.url, second.url).put('a', '1').catch(String);
@@ -77,19 +84,19 @@ describe('a write', () => {
   });
 });
 
-it('a read that one endpoint leaves unanswered is asked of another', async () => {
+it('retries a read on another endpoint when the response is lost', async () => {
   const [first, second] = [await hangingUp(), await taking()];
 
   expect((await client(first.url, second.url).list('a')).endpoint).toBe(second.url);
 });
 
-it('a read that a learner does not serve is asked of another', async () => {
+it('retries a read on another endpoint when a learner does not serve it', async () => {
   const [first, second] = [await refusing(400, failures.notForLearners), await taking()];
 
   expect((await client(first.url, second.url).list('a')).endpoint).toBe(second.url);
 });
 
-it('a refusal has the code and the words of the server', async () => {
+it("reports a rejection with the server's code and message", async () => {
   const { url } = await refusing(400, failures.compacted);
 
   const read = client(url).get('a', { revision: 1 });
@@ -97,7 +104,7 @@ it('a refusal has the code and the words of the server', async () => {
   await expect(read).rejects.toMatchObject({ status: 11, message: failures.compacted.message });
 });
 
-it('a store without the v3 API is told what it lacks', async () => {
+it('reports that a server does not serve the v3 API', async () => {
   const { url } = await fakeMember((response, { path }) => {
     if (path === '/version') sendJson(response, 200, { etcdserver: '2.3.8' });
     else response.writeHead(404).end('404 page not found\n');
@@ -108,14 +115,14 @@ it('a store without the v3 API is told what it lacks', async () => {
   );
 });
 
-it('a call ends when its signal aborts', async () => {
+it('rejects a call when its signal aborts', async () => {
   const abort = new AbortController();
   const { url } = await fakeMember(() => abort.abort(new Error('enough')));
 
   await expect(client(url).get('a', { signal: abort.signal })).rejects.toThrow('enough');
 });
 
-it('a closed client sends nothing', async () => {
+it('sends nothing after the client is closed', async () => {
   const member = await taking();
   const etcd = client(member.url);
   etcd.close();
@@ -124,13 +131,13 @@ it('a closed client sends nothing', async () => {
   expect(member.seen).toEqual([]);
 });
 
-it('a write whose answer cannot be read has an unknown outcome', async () => {
+it('reports an unknown outcome for a write whose response cannot be parsed', async () => {
   const { url } = await fakeMember((response) => response.end('<html>'));
 
   await expect(client(url).put('a', '1')).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
 });
 
-describe('a user', () => {
+describe('authentication', () => {
   /** Starts a member that issues a new token for each login and accepts only the latest one. */
   const guarded = async (
     refusal = failures.invalidAuthToken,
@@ -155,8 +162,8 @@ describe('a user', () => {
   };
 
   it.each([
-    ['has ended', failures.invalidAuthToken],
-    ['is older than the users', failures.oldAuthRevision],
+    ['has expired', failures.invalidAuthToken],
+    ['has an old auth revision', failures.oldAuthRevision],
   ])('logs in once, and again when the token %s', async (_why, refusal) => {
     const { url, forget } = await guarded(refusal);
     const etcd = rootClient(url);
@@ -168,7 +175,7 @@ describe('a user', () => {
     expect([...first, later].map(({ revision }) => revision)).toEqual([1, 1, 2]);
   });
 
-  it('logs in once for all calls whose token has ended', async () => {
+  it('logs in again only once for concurrent calls whose token has expired', async () => {
     const { url, forget } = await guarded();
     const etcd = rootClient(url);
     await etcd.put('a', '1');
@@ -182,9 +189,9 @@ describe('a user', () => {
   });
 
   it.each([
-    ['its time is over', { timeoutMs: 20 }, 'the request timed out'],
-    ['its signal aborts', { signal: AbortSignal.abort(new Error('enough')) }, 'enough'],
-  ])('waits for a log-in no longer than until %s', async (_, options, why) => {
+    ['times out', { timeoutMs: 20 }, 'the request timed out'],
+    ['is aborted', { signal: AbortSignal.abort(new Error('enough')) }, 'enough'],
+  ])('stops waiting for the login when the call %s', async (_, options, why) => {
     const { url } = await fakeMember(() => undefined);
     const etcd = rootClient(url);
 
@@ -192,10 +199,10 @@ describe('a user', () => {
   });
 
   it.each([
-    ['has ended', failures.invalidAuthToken],
-    ['is older than the users', failures.oldAuthRevision],
-    ['was not needed before there were users', failures.emptyUserName],
-  ])('goes on with a watch whose token %s', async (_why, refusal) => {
+    ['has expired', failures.invalidAuthToken],
+    ['has an old auth revision', failures.oldAuthRevision],
+    ['is missing because auth was enabled later', failures.emptyUserName],
+  ])('resumes a watch whose token %s', async (_why, refusal) => {
     const { url, forget } = await guarded(refusal);
     const etcd = rootClient(url);
     await etcd.put('a', '1');

@@ -68,7 +68,7 @@ function answer(
 
 const found = rpcs.range.response.encode({ count: 3, kvs: [{ key: 'a', value: '\xff' }] });
 
-it('calls by gRPC, with its token and the bytes of its keys', async () => {
+it('calls over gRPC with its token, and preserves raw bytes', async () => {
   const asked: unknown[] = [];
   const url = await member((stream, headers) => {
     asked.push([headers[':path'], headers['authorization'], headers['te']]);
@@ -89,7 +89,7 @@ it('calls by gRPC, with its token and the bytes of its keys', async () => {
   ]);
 });
 
-it('tells a refusal in the words of the server', async () => {
+it("reports a rejection with the server's status and message", async () => {
   const url = await member((stream) => answer(stream, [], '7', 'etcdserver: permission dénied'));
 
   await expect(client(url).call('put', { key: 'a' })).rejects.toMatchObject({
@@ -98,7 +98,7 @@ it('tells a refusal in the words of the server', async () => {
   });
 });
 
-it('goes on to the next member where a write was turned away unread, or nobody is there', async () => {
+it("fails over when a connection is refused or a write's stream is refused unread", async () => {
   const gone = (await refusingUrl()).replace('http:', 'https:');
   const draining = await member((stream) => stream.close(7));
   const good = await member((stream) => answer(stream, [Buffer.alloc(0)]));
@@ -108,7 +108,7 @@ it('goes on to the next member where a write was turned away unread, or nobody i
   expect(endpoint).toBe(good);
 });
 
-it('does not know what became of a write whose connection ended', async () => {
+it('reports an unknown outcome for a write whose connection closes', async () => {
   const url = await member((stream) => stream.session?.destroy());
 
   await expect(client(url).call('put', { key: 'a' })).rejects.toMatchObject({
@@ -116,7 +116,7 @@ it('does not know what became of a write whose connection ended', async () => {
   });
 });
 
-it('reads a stream message by message, and its failure behind them', async () => {
+it("yields a stream's messages and then throws its error", async () => {
   const events = [1, 2].map((revision) => rpcs.watch.response.encode({ header: { revision } }));
   const url = await member((stream) => answer(stream, events, '14', 'no leader'));
   const revisions: unknown[] = [];
@@ -130,7 +130,7 @@ it('reads a stream message by message, and its failure behind them', async () =>
   expect(revisions).toEqual([1, 2]);
 });
 
-it('asks a server without HTTP/2 at its gateway', async () => {
+it('falls back to the JSON gateway for a server without HTTP/2', async () => {
   const paths: (string | undefined)[] = [];
   const old = createServer(trust, ({ url }, response) => {
     paths.push(url);
@@ -142,7 +142,7 @@ it('asks a server without HTTP/2 at its gateway', async () => {
   expect(paths).toEqual(['/v3/kv/range']);
 });
 
-it('gives up when its time is over', async () => {
+it('fails a call after its timeout', async () => {
   const url = await member(() => undefined);
 
   await expect(client(url).call('put', { key: 'a' }, { timeoutMs: 50 })).rejects.toThrow('50 ms');

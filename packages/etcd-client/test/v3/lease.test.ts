@@ -48,14 +48,14 @@ const asked = ({ seen }: FakeMember, path: string): number =>
 const mine = { key: 'job/7', createRevision: 10 };
 const older = { key: 'job/1', createRevision: 9 };
 
-it('a lease is granted by another member when the first dies', async () => {
+it('gets a lease from another member when the first one dies', async () => {
   const first = await fakeMember((response) => void response.socket?.destroy());
   const second = await member();
 
   expect((await client3([first.url, second.url]).lease(60)).id).toBe(7n);
 });
 
-it('a lease is renewed three times within its time, and lost when that fails for so long', async () => {
+it('renews a lease three times per TTL, and loses it when renewals keep failing', async () => {
   const clock = new ManualClock();
   const store = await member();
   const etcd = client3([store.url], { clock });
@@ -63,12 +63,12 @@ it('a lease is renewed three times within its time, and lost when that fails for
   for (const times of [1, 2, 3, 4]) {
     await clock.advance(20_000);
     await until('a renewal', () => asked(store, '/v3/lease/keepalive') === times);
-    await until('its answer', () => clock.pendingTimers === 1);
+    await until("the renewal's response", () => clock.pendingTimers === 1);
   }
 
   const wasLost = lease.lost.aborted;
   store.stop();
-  await until('the loss', async () => {
+  await until('the lease to be lost', async () => {
     await clock.advance(20_000);
     return lease.lost.aborted;
   });
@@ -76,35 +76,35 @@ it('a lease is renewed three times within its time, and lost when that fails for
   expect(wasLost).toBe(false);
 });
 
-it('a lease is lost when its client closes, since nobody renews it any more', async () => {
+it('marks a lease as lost when its client closes, which stops the renewals', async () => {
   const etcd = client3([(await member()).url]);
   const lease = await etcd.lease(60);
 
   etcd.close();
-  await until('the loss', () => lease.lost.aborted);
+  await until('the lease to be lost', () => lease.lost.aborted);
 
   expect(String(lease.lost.reason)).toContain('closed');
 });
 
-it('waiting for a lock fails when the client closes', async () => {
+it('fails a pending lock when the client closes', async () => {
   const store = await member([[mine, older]]);
   const etcd = client3([store.url]);
   const lock = etcd.lock('job');
   const refused = expect(lock).rejects.toThrow('closed');
-  await until('the queue', () => asked(store, '/v3/watch') === 1);
+  await until('the watch on the predecessor', () => asked(store, '/v3/watch') === 1);
 
   etcd.close();
 
   await refused;
 });
 
-it('a lock is not given to one whose key has gone', async () => {
+it('does not grant the lock to a contender whose key was deleted', async () => {
   const { url } = await member([[]]);
 
   await expect(client3([url]).lock('job')).rejects.toThrow(/job\/7 .*deleted/);
 });
 
-it('waiting for a lock goes on when the history is compacted', async () => {
+it('keeps waiting for a lock when the history is compacted', async () => {
   const compacted = { created: true, canceled: true, compactRevision: 99 };
   const { url } = await member([[mine, older], [mine]], compacted);
 

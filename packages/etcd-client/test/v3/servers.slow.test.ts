@@ -8,7 +8,7 @@ import type { RunningServer } from '../support/servers.js';
 
 const programs = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
 
-describe.each(programs)('a client of %s', (program) => {
+describe.each(programs)('Etcd3Client against %s', (program) => {
   let server: RunningServer;
   let etcd: Etcd3Client;
   beforeAll(async () => {
@@ -20,7 +20,7 @@ describe.each(programs)('a client of %s', (program) => {
     await server.stop();
   });
 
-  it('keeps text and bytes, and finds them by range', async () => {
+  it('stores text and bytes, and lists them by range', async () => {
     const bytes = Uint8Array.of(0x62, 0x2f, 0xff);
     await etcd.put('b/ü', 'grün');
     await etcd.put(bytes, Uint8Array.of(0, 255));
@@ -44,7 +44,7 @@ describe.each(programs)('a client of %s', (program) => {
     });
   });
 
-  it('sorts all keys of a range before it cuts them to the limit', async () => {
+  it('sorts the whole range before it applies the limit', async () => {
     // Use three keys, because etcd reads one key more than the limit.
     for (const key of ['c', 'b', 'a']) await etcd.put(`sorted/${key}`, key);
 
@@ -57,7 +57,7 @@ describe.each(programs)('a client of %s', (program) => {
     expect(count).toBe(3);
   });
 
-  it('changes keys together, or not at all', async () => {
+  it('applies a transaction atomically, depending on its conditions', async () => {
     await etcd.put('t', '1');
     const swap = (from: string): ReturnType<Etcd3Client['txn']> =>
       etcd.txn({
@@ -80,7 +80,7 @@ describe.each(programs)('a client of %s', (program) => {
     expect(refused).toMatchObject({ succeeded: false, results: [{ kvs: [{ value: '2' }] }] });
   });
 
-  it('watches from a revision on, with what was there before', async () => {
+  it('watches from a revision, with previous values', async () => {
     const { revision } = await etcd.put('w/a', '1');
     await etcd.txn({ then: [{ put: 'w/b', value: '2' }, { delete: 'w/a' }] });
 
@@ -94,7 +94,7 @@ describe.each(programs)('a client of %s', (program) => {
     expect(seen).toEqual(['put w/a 1 ', 'put w/b 2 ', 'delete w/a  1']);
   });
 
-  it('renews a lease until it is given back, and tells when somebody else has ended it', async () => {
+  it('renews a lease until it is revoked, and reports when another client revoked it', async () => {
     const clock = new ManualClock();
     await using holder = new Etcd3Client({ endpoints: [server.clientUrl], clock });
     const [kept, ended] = [await holder.lease(60), await holder.lease(60)];
@@ -107,7 +107,7 @@ describe.each(programs)('a client of %s', (program) => {
     const wereLost = [kept.lost.aborted, ended.lost.aborted];
     await etcd.call('leaseRevoke', { id: ended.id });
     await clock.advance(20_000);
-    await until('the loss', () => ended.lost.aborted);
+    await until('the lease to be lost', () => ended.lost.aborted);
 
     expect(wereLost).toEqual([false, false]);
     expect(String(ended.lost.reason)).toContain('requested lease not found');
@@ -117,7 +117,7 @@ describe.each(programs)('a client of %s', (program) => {
     expect(await etcd.get('leased')).toBeUndefined();
   });
 
-  it('gives a lock to one at a time, in the order in which they came', async () => {
+  it('grants a lock to one holder at a time, in arrival order', async () => {
     const order: string[] = [];
     const hold = async (name: string): Promise<void> => {
       const lock = await etcd.lock('job');

@@ -17,11 +17,11 @@ it.each([
   [{ thn: [] }, 'a transaction has the unknown field thn; valid fields: if, then, else'],
   [{ then: [{ set: 'a', value: '1' }] }, 'an operation has the unknown field set'],
   [{ then: [{ put: 'a', value: 1 }] }, 'keys and values must be strings or bytes, not 1'],
-])('%j is refused before it is sent', (transaction, message) => {
+])('rejects %j before sending it', (transaction, message) => {
   expect(() => txnRequestOf(transaction as unknown as Transaction)).toThrow(message);
 });
 
-it('a key that is not there has the version 0', () => {
+it('encodes a comparison with version 0, which tests that a key is absent', () => {
   const { compare, success } = txnRequestOf({
     if: [{ key: 'a', version: 0 }],
     then: [{ put: 'a', value: '1', previous: true }],

@@ -40,13 +40,13 @@ async function revisions(endpoints: readonly string[], count: number): Promise<r
   return seen;
 }
 
-describe('a watch goes on at another member without a gap', () => {
+describe('watch failover', () => {
   it.each<readonly [string, (response: ServerResponse) => void]>([
     ['dies', (response) => void response.write(' ', () => response.socket?.destroy())],
     ['ends the stream', (response) => void response.end()],
     ['has no leader', (response) => void response.end(writeJsonStreamFailure(failures.noLeader))],
     ['falls silent', fallSilent],
-  ])('when its member %s', async (_, end) => {
+  ])('resumes on another member without a gap when the first %s', async (_, end) => {
     const [first, second] = [await watched(2, end), await watched(2)];
 
     expect(await revisions([first.url, second.url], 4)).toEqual([11, 12, 13, 14]);
@@ -54,7 +54,7 @@ describe('a watch goes on at another member without a gap', () => {
   });
 });
 
-it('a watch whose history is gone ends with the words of the cluster', async () => {
+it("fails a watch with the cluster's error when its revision has been compacted", async () => {
   const { url } = await fakeMember((response) => {
     response.write(writeJsonResult(rpcs.watch.response, { created: true }));
     response.write(writeJsonResult(rpcs.watch.response, { canceled: true, compactRevision: 9 }));
@@ -65,7 +65,7 @@ it('a watch whose history is gone ends with the words of the cluster', async () 
   await expect(first).rejects.toMatchObject({ message: failures.compacted.message });
 });
 
-it('a watch ends with its client', async () => {
+it('ends a watch when its client closes', async () => {
   const { url } = await watched(1);
   const etcd = client3([url]);
   const watch = etcd.watch('a');
@@ -77,7 +77,7 @@ it('a watch ends with its client', async () => {
   expect(await next).toEqual({ done: true, value: undefined });
 });
 
-it('a watch ends with its client also before it has begun', async () => {
+it('ends a watch that has not started yet when its client closes', async () => {
   const { url, seen } = await fakeMember(() => etcd.close());
   const etcd = client3([url]);
 
@@ -85,7 +85,7 @@ it('a watch ends with its client also before it has begun', async () => {
   expect(seen).toHaveLength(1);
 });
 
-it('many watches of one client begin without a warning', async () => {
+it('starts many watches on one client without a process warning', async () => {
   const warnings: string[] = [];
   const onWarning = ({ message }: Error): void => void warnings.push(message);
   process.on('warning', onWarning);

@@ -117,7 +117,7 @@ function valueCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
 }
 
 function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
-  if (field.message === undefined) throw new Error(`Field ${field.number} names no message.`);
+  if (field.message === undefined) throw new Error(`Field ${field.number} has no message type.`);
   const layout = layoutOf(field.message());
   return {
     inner: layout,

@@ -8,7 +8,7 @@ const wanted = {
   entries: ['route 10.1.2.0/24 via 10.9.0.2 dev eth0', 'route 10.1.3.0/24 via 10.0.0.3 dev eth0'],
 };
 
-it('a command that fails is told with its reason and a cure, and those after it are carried out', async () => {
+it('reports a failed command with its reason and advice, and still runs the later ones', async () => {
   const commands: (readonly string[])[] = [];
   const run: Run = async (words, input = []) => {
     if (words.includes('-json')) return Promise.resolve('[]\n[]\n[]\n');
@@ -38,7 +38,7 @@ it('a command that fails is told with its reason and a cure, and those after it 
   ]);
 });
 
-it('a program gets lines, and what it says is the error; one that is missing is named', async () => {
+it('passes input lines to a program, and reports its error output or that it is missing', async () => {
   expect(await runProgram(['cat'], ['a', 'b'])).toBe('a\nb\n');
   await expect(runProgram(['sh', '-c', 'echo no >&2; exit 2'])).rejects.toThrow(
     expect.objectContaining({ code: 'E_PROGRAM', message: 'no' }),

@@ -40,14 +40,14 @@ describe('host-gw', () => {
   const backend = hostGw(reach);
   const two = leaseOf('10.1.2.0-24', '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}');
 
-  it('writes the lease of flannel', () => {
+  it('publishes the same lease value as flannel', () => {
     expect(leaseText({ publicIp: '10.209.0.1', backend: backend.note })).toBe(
       '{"PublicIP":"10.209.0.1","BackendType":"host-gw"}',
     );
     expect(backend.mtu).toBe(1_500);
   });
 
-  it('needs a route for each node, and changes only what differs', () => {
+  it('adds a route for each node, and changes only what differs', () => {
     const wanted = backend.wiring(own, two);
     expect(planWiring(wanted, none)).toEqual({
       ip: ['route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168'],
@@ -56,7 +56,7 @@ describe('host-gw', () => {
     expect(planWiring(wanted, presentWith(backend, two))).toEqual({ ip: [], bridge: [] });
   });
 
-  it('replaces the route to a subnet that has another owner, and removes that to none', () => {
+  it('replaces the route of a subnet with a new holder, and deletes the route of a removed lease', () => {
     const before = leaseOf('10.1.2.0-24', '{"PublicIP":"10.0.0.9","BackendType":"host-gw"}');
     const three = leaseOf('10.1.3.0-24', '{"PublicIP":"10.0.0.3","BackendType":"host-gw"}');
     const present = presentWith(backend, [...before, ...three]);
@@ -66,7 +66,7 @@ describe('host-gw', () => {
     ]);
   });
 
-  it('is refused behind a NAT', () => {
+  it('rejects a node behind a NAT', () => {
     expect(() => hostGw({ ...reach, publicIp: '192.0.2.1' })).toThrow(
       expect.objectContaining({
         code: 'E_BACKEND',
@@ -84,14 +84,14 @@ describe('vxlan', () => {
     `{"PublicIP":"10.0.0.2","BackendType":"vxlan","BackendData":{"VtepMAC":"${mac}"}}`;
   const two = leaseOf('10.1.2.0-24', note('aa:67:33:04:55:C2'));
 
-  it('writes the lease of flannel', () => {
+  it('publishes the same lease value as flannel', () => {
     expect(leaseText({ publicIp: '10.0.0.1', backend: backend.note, nodeId: 'a' })).toBe(
       '{"PublicIP":"10.0.0.1","BackendType":"vxlan","BackendData":{"VtepMAC":"0e:f1:0a:00:00:01"},"NodeID":"a"}',
     );
     expect(backend.mtu).toBe(1_450);
   });
 
-  it('needs a device, and for each node a route, its gateway and the node behind that', () => {
+  it('creates the device, and a route, neighbor and FDB entry for each node', () => {
     const wanted = backend.wiring(own, two);
     expect(planWiring(wanted, none)).toEqual({
       ip: [
@@ -106,7 +106,7 @@ describe('vxlan', () => {
     expect(planWiring(wanted, presentWith(backend, two))).toEqual({ ip: [], bridge: [] });
   });
 
-  it('with DirectRouting needs no device for nodes of its own network', () => {
+  it('bypasses the tunnel for nodes on the local network with DirectRouting', () => {
     const direct = vxlan(
       { backendOptions: new Map([['directrouting', true]]) },
       { ...reach, network: parseSubnet('10.0.0.0/24') },
@@ -121,18 +121,18 @@ describe('vxlan', () => {
     expect(bridge).toHaveLength(1);
   });
 
-  it('ignores a lease whose address is none, and would be another command', () => {
+  it('ignores a lease whose invalid MAC would inject a command', () => {
     const bad = leaseOf('10.1.2.0-24', note('aa\\nlink del eth0'));
     expect(backend.wiring(own, bad)).toEqual(backend.wiring(own, []));
   });
 
-  it('makes a device with other parameters anew, with all its entries', () => {
+  it('recreates the device and all its entries when a fixed setting changes', () => {
     const other = vxlan({ backendOptions: new Map([['port', 4_789]]) }, reach);
     const { ip, bridge } = planWiring(other.wiring(own, two), presentWith(backend, two));
     expect([ip[0], ip.length, bridge.length]).toEqual(['link del dev flannel.1', 6, 1]);
   });
 
-  it('takes over the device of another flanneld, whose address stays', () => {
+  it('adopts the device of another flanneld and keeps its MAC', () => {
     const mac = 'aa:67:33:04:55:c2';
     const { devices } = presentWith(backend, []);
     const present = devices.map((device) => ({ ...device, isOwn: false, mac }));
@@ -148,14 +148,14 @@ describe('vxlan', () => {
     );
   });
 
-  it('has the address of the node where its own device tells of an earlier one', () => {
+  it('derives a new MAC when its own device encodes an earlier public IP', () => {
     const { devices } = presentWith(backend, []);
     const moved = vxlan({ backendOptions: new Map() }, { ...reach, publicIp: '10.0.0.9' }, devices);
 
     expect(moved.device?.mac).toBe('0e:f1:0a:00:00:09');
   });
 
-  it('takes the place of host-gw without a stale route', () => {
+  it('replaces host-gw without leaving a stale route', () => {
     const text = '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}';
     const before = [...leaseOf('10.1.2.0-24', text), ...leaseOf('10.1.3.0-24', text)];
     const { ip } = planWiring(backend.wiring(own, two), presentWith(hostGw(reach), before));
@@ -165,7 +165,7 @@ describe('vxlan', () => {
     ]);
   });
 
-  it('leaves only its own device and routes to be removed', () => {
+  it('removes only its own device on cleanup', () => {
     const present = presentWith(backend, two);
     const foreign = present.devices.map((device) => ({
       ...device,
@@ -183,13 +183,13 @@ describe('vxlan', () => {
     [{ vni: '1' }, 'Backend.VNI is "1", but must be a number from 0 to 16777215'],
     [{ directrouting: 'yes' }, 'Backend.DirectRouting is "yes", but must be true or false'],
     [{ port: 65_536 }, 'Backend.Port is 65536, but must be a number from 0 to 65535'],
-  ])('refuses %j', (options, message) => {
+  ])('rejects %j', (options, message) => {
     expect(() => vxlan({ backendOptions: new Map(Object.entries(options)) }, reach)).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
     );
   });
 });
 
-it('a kernel without anything of flanneld has nothing', () => {
+it("parses an empty state from a kernel without flanneld's entries", () => {
   expect(readPresent('[]\n[]\n[]\n', '')).toEqual(none);
 });

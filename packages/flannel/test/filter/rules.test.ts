@@ -35,8 +35,8 @@ const savedRules = (table: string): readonly string[] => {
   return text.split('\n').filter((line) => line.startsWith('-A CORRAL'));
 };
 
-describe('the rules of iptables', () => {
-  it('are set where there are none, before those of others', () => {
+describe('planFilter', () => {
+  it("adds missing rules ahead of other programs' rules", () => {
     expect(planFilter(needs, '')).toEqual([
       '*nat',
       ':CORRAL-FLANNEL - [0:0]',
@@ -51,18 +51,18 @@ describe('the rules of iptables', () => {
     ]);
   });
 
-  it('come behind faults on the links of a node', () => {
+  it("inserts its jump after a node's link faults", () => {
     const cut =
       '*filter\n-A FORWARD -j CORRAL-IN\n-A FORWARD -j CORRAL\n-A FORWARD -j MINE\nCOMMIT\n';
 
     expect(planFilter(needs, cut)).toContain('-I FORWARD 3 -j CORRAL-FLANNEL');
   });
 
-  it('are left alone where they are', () => {
+  it('changes nothing when all rules are in place', () => {
     expect(planFilter(needs, saved)).toEqual([]);
   });
 
-  it('are set again in the one table that lacks some', () => {
+  it('restores only the table that lacks a rule', () => {
     const lacking = saved.replace(/-A CORRAL-FLANNEL -d .*\n/, '');
     expect(planFilter(needs, lacking)).toEqual([
       '*filter',
@@ -74,7 +74,7 @@ describe('the rules of iptables', () => {
     expect(planFilter(needs, unused)).toContain('-I POSTROUTING -j CORRAL-FLANNEL');
   });
 
-  it('are removed without needs, and only then', () => {
+  it('removes the rules that are no longer needed', () => {
     expect(planFilter({ ...needs, masquerades: false }, saved)).toEqual([
       '*nat',
       '-D POSTROUTING -j CORRAL-FLANNEL',
@@ -87,7 +87,7 @@ describe('the rules of iptables', () => {
   });
 });
 
-it('a machine without iptables cannot masquerade, and drops no packets', async () => {
+it('requires iptables only for masquerading', async () => {
   const missing = new FlannelError('E_NO_PROGRAM', 'iptables-save was not found');
   const run = (): Promise<string> => Promise.reject(missing);
 

@@ -49,7 +49,7 @@ function start(name: string, ...words: readonly string[]): Child {
   return child;
 }
 
-it('flanneld waits for a configuration, tells each state once, and is ready with its subnet', async () => {
+it('waits for a configuration, logs each problem once, and reports ready with its subnet', async () => {
   let log = '';
   mkdirSync(join(folder, 'run'));
   writeFileSync(join(folder, 'run/subnet.env'), 'FLANNEL_SUBNET=10.9.0.1/24\n');
@@ -104,7 +104,7 @@ it('flanneld waits for a configuration, tells each state once, and is ready with
   ]);
 });
 
-it('flanneld lets others go on without a configuration, and tells them of the first subnet', async () => {
+it('reports ready after the configuration timeout, and runs --on-change for the first subnet', async () => {
   const changed = join(folder, 'changed');
   const notes = (): string => readFileSync(join(folder, 'notified'), 'utf8');
   start(
@@ -126,7 +126,7 @@ it('flanneld lets others go on without a configuration, and tells them of the fi
   }, timeout);
 });
 
-it('programs end with 1 and the reason when they cannot work', async () => {
+it('exits with 1 and a reason when flanneld or mk-docker-opts cannot run', async () => {
   const daemon = start('flanneld', '--iface=nope');
   const options = start('mk-docker-opts', '-f', join(folder, 'none'));
   const ends = Promise.all([daemon, options].map((child) => once(child, 'exit')));

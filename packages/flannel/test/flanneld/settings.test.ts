@@ -4,8 +4,8 @@ import { findReach } from '../../src/flanneld/interface.js';
 import { readSettings } from '../../src/flanneld/settings.js';
 import { parseSubnet } from '../../src/subnet.js';
 
-describe('the settings of flanneld', () => {
-  it('are those of the command line, then of the environment', () => {
+describe('readSettings', () => {
+  it('prefers flags to environment variables', () => {
     const environment = { FLANNELD_IFACE: 'eth1', FLANNELD_PUBLIC_IP: '10.0.0.1', FLANNELD_V: '' };
     const words = ['--iface=eth0', '-etcd-prefix', '/x', '-ip-masq'];
     expect(readSettings(words, environment)).toMatchObject({
@@ -29,11 +29,11 @@ describe('the settings of flanneld', () => {
     [['--config-timeout=5'], { FLANNELD_CONFIG_PATIENCE: '3' }],
     [['--config-patience=5'], { FLANNELD_CONFIG_TIMEOUT: '3' }],
     [[], { FLANNELD_CONFIG_TIMEOUT: '5', FLANNELD_CONFIG_PATIENCE: '3' }],
-  ])('accept both names of the configuration timeout: %j %j', (words, environment) => {
+  ])('accepts both names of the configuration timeout: %j %j', (words, environment) => {
     expect(readSettings(words, environment)).toMatchObject({ settings: { patienceSeconds: 5 } });
   });
 
-  it('name the variables that have no effect', () => {
+  it('warns about variables that have no effect', () => {
     const environment = {
       FLANNELD_IP_MASQ: 'false',
       FLANNELD_IFACE: 'eth0',
@@ -59,7 +59,7 @@ describe('the settings of flanneld', () => {
     [['words'], 0, /^Usage/],
     [['-version'], 0, /^0\.6\.2\n$/],
     [['-nope'], 2, /^flag provided but not defined: -nope\nUsage/],
-  ])('end the program after %j', (words, code, stderr) => {
+  ])('exits for %j', (words, code, stderr) => {
     expect(readSettings(words, {})).toEqual({
       kind: 'exit',
       code,
@@ -82,14 +82,14 @@ describe('the settings of flanneld', () => {
       ['-kube-subnet-mgr'],
       '--kube-subnet-mgr is not supported: leases and configuration are stored in etcd. Remove the flag',
     ],
-  ])('are refused with the reason: %j', (words, message) => {
+  ])('rejects %j with a reason', (words, message) => {
     expect(() => readSettings(words, { FLANNELD_WATCH_NETWORKS: 'false' })).toThrow(
       expect.objectContaining({ code: 'E_FLANNELD_CONFIG', message }),
     );
   });
 });
 
-describe('a node is reached', () => {
+describe('findExternalInterface', () => {
   const at = (address: string, family = 'IPv4'): NetworkInterfaceInfo =>
     ({ address, family, cidr: `${address}/24` }) as NetworkInterfaceInfo;
   const machine = {
@@ -103,7 +103,7 @@ describe('a node is reached', () => {
     ['10.0.0.2', '', '10.0.0.2'],
     ['nope,own0', '', '10.0.0.1'],
     ['own0', '192.0.2.7', '192.0.2.7'],
-  ])('with --iface=%s --public-ip=%s at %s', (iface, publicIp, expected) => {
+  ])('resolves --iface=%s --public-ip=%s to %s', (iface, publicIp, expected) => {
     expect(findReach({ iface, publicIp }, machine)).toEqual({
       publicIp: expected,
       iface: 'own0',
@@ -118,7 +118,7 @@ describe('a node is reached', () => {
     ['10.9.9.9', '', 'error looking up interface 10.9.9.9: No interface with given IP found'],
     ['none0', '', 'failed to find IPv4 address for interface none0'],
     ['own0', 'here', 'invalid public IP address: here'],
-  ])('not with --iface=%s --public-ip=%s', (iface, publicIp, why) => {
+  ])('rejects --iface=%s --public-ip=%s', (iface, publicIp, why) => {
     expect(() => findReach({ iface, publicIp }, machine)).toThrow(
       `Failed to create NetworkManager: ${why}`,
     );
@@ -127,7 +127,7 @@ describe('a node is reached', () => {
   it.each([
     ['nope', '^own', '10.0.0.1'],
     ['', '\\.0\\.2$', '10.0.0.2'],
-  ])('with --iface=%s --iface-regex=%s at %s', (iface, ifaceRegex, publicIp) => {
+  ])('resolves --iface=%s --iface-regex=%s to %s', (iface, ifaceRegex, publicIp) => {
     expect(findReach({ iface, ifaceRegex, publicIp: '' }, machine)).toMatchObject({ publicIp });
   });
 
@@ -137,11 +137,11 @@ describe('a node is reached', () => {
       'Could not match pattern ^eth to any of the available network interfaces (none0, own0)',
     ],
     ['(', '--iface-regex is not a valid regular expression: '],
-  ])('not with --iface-regex=%s', (ifaceRegex, why) => {
+  ])('rejects --iface-regex=%s', (ifaceRegex, why) => {
     expect(() => findReach({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(why);
   });
 
-  it('not without a default route', () => {
+  it('fails without a default route', () => {
     expect(() => findReach({ iface: '', publicIp: '' }, { ...machine, routes: '' })).toThrow(
       'Failed to create NetworkManager: failed to get default interface: ',
     );

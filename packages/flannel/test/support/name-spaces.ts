@@ -17,7 +17,7 @@ export function hasNameSpaces(what: string): boolean {
   ]);
   if (tried.status === 0) return true;
   const why = tried.error?.message ?? tried.stderr.toString().trim();
-  tellNotTested(`not tested: ${what}, since this machine refuses name spaces: ${why}`);
+  tellNotTested(`not tested: ${what}, since this machine does not allow namespaces: ${why}`);
   return false;
 }
 

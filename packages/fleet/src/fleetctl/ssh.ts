@@ -10,7 +10,7 @@ type Found = { readonly machine: MachineView } | { readonly why: string };
 export async function run(context: Context): Promise<number> {
   const { flags, words, stderr, reach } = context;
   const found = await find(context);
-  if ('why' in found) {
+  if ('reason' in found) {
     stderr(`Unable to proceed: ${found.why}\n`);
     return 1;
   }

@@ -25,8 +25,8 @@ const untilStates = (unit: string, ...wanted: readonly string[]): Promise<void> 
 const pidOf = async ({ units }: TestMachine, unit: string): Promise<number | undefined> =>
   (await units.states([unit]))[0]?.mainPid;
 
-describe('an agent', () => {
-  it('loads all units of its machine before it starts the first, and reports them', async () => {
+describe('Agent', () => {
+  it("loads all of its machine's units before starting any, and reports their states", async () => {
     await machines.launch('a.service', { on: 'm1' });
     await machines.launch('b.service', { on: 'm1' });
     await machines.launch('c.service', { on: 'm1', state: 'loaded' });
@@ -52,7 +52,7 @@ describe('an agent', () => {
     ]);
   });
 
-  it('follows what users ask for', async () => {
+  it('stops, replaces and unloads a unit as users request', async () => {
     await machines.launch('a.service', { on: 'm1' });
     const { units } = machines.start('m1');
     await untilStates('a.service', 'm1 loaded active');
@@ -76,7 +76,7 @@ describe('an agent', () => {
     ]);
   });
 
-  it('lets a stopped unit count as launched until fleetctl 1.0 has looked', async () => {
+  it('keeps a stopped unit launched long enough for fleetctl 1.0 to see it', async () => {
     await machines.launch('a.service', { on: 'm1' });
     machines.start('m1');
     const launchedOn = async (): Promise<string | undefined> =>
@@ -98,7 +98,7 @@ describe('an agent', () => {
     expect(atStop).toBe('m1');
   });
 
-  it('restarts a unit for each request, starts one that is down, and tells which it has done', async () => {
+  it('restarts on request, starts only a unit that is down, and reports the fulfilled generation', async () => {
     await machines.launch('a.service', { on: 'm1' });
     const machine = machines.start('m1');
     await untilStates('a.service', 'm1 loaded active');
@@ -121,7 +121,7 @@ describe('an agent', () => {
     expect(await states('a.service')).toEqual(['m1 loaded active']);
   });
 
-  it('runs the global units that fit', async () => {
+  it('runs the global units that fit its machine', async () => {
     await machines.launch('a.service', {
       text: '[X-Fleet]\nGlobal=true\nMachineMetadata=disk=ssd',
     });
@@ -133,7 +133,7 @@ describe('an agent', () => {
     await untilStates('b.service', 'm2 loaded active');
   });
 
-  it('runs nothing on a machine whose id another one has, and says so', async () => {
+  it('runs nothing and logs an error if another machine has the same ID', async () => {
     await machines.launch('a.service', { on: 'm1' });
     machines.start('m1');
     await machines.until(async () => expect(await states('a.service')).toHaveLength(1));
@@ -147,7 +147,7 @@ describe('an agent', () => {
     expect(units.calls).toEqual([]);
   });
 
-  it('tries again what its manager refuses, and tells it once', async () => {
+  it('retries a start that the unit manager rejects, and logs the problem once', async () => {
     await machines.launch('a.service', { on: 'm1' });
     const { units, log } = machines.start('m1');
     const command = units.command.bind(units);
@@ -167,7 +167,7 @@ describe('an agent', () => {
     expect(told).toHaveLength(1);
   });
 
-  it('tries again where a unit that it needs came later', async () => {
+  it('retries a start until a required unit has arrived', async () => {
     await machines.launch('a.service', { on: 'm1' });
     const { units, log } = machines.start('m1');
     const command = units.command.bind(units);
@@ -182,7 +182,7 @@ describe('an agent', () => {
     expect(log.lines.filter(({ fields }) => fields['unit'] === 'a.service')).toHaveLength(1);
   });
 
-  it('tries a unit with a wrong setting once, and again with another text', async () => {
+  it('tries a unit with a bad setting once, and again after its text changes', async () => {
     const { units, log } = machines.start('m1');
     let starts = 0;
     units.command = (verb, unit) => {
@@ -203,7 +203,7 @@ describe('an agent', () => {
     expect(JSON.stringify(log.lines)).toContain('bad unit file setting');
   });
 
-  it('lets a unit that is slow to stop hold up only those that exclude it', async () => {
+  it('lets a slowly stopping unit block only the units that conflict with it', async () => {
     await machines.launch('slow.service', { on: 'm1' });
     const { units } = machines.start('m1');
     await machines.until(async () => expect(await states('slow.service')).toHaveLength(1));
@@ -225,7 +225,7 @@ describe('an agent', () => {
     expect(meanwhile).toEqual([]);
   });
 
-  it('takes units and machine from the registry when it is closed', async () => {
+  it('removes its units and its machine from the registry on close', async () => {
     await machines.launch('a.service', { on: 'm1' });
     const { agent, units } = machines.start('m1');
     await machines.until(async () => expect(await states('a.service')).toHaveLength(1));
@@ -238,8 +238,8 @@ describe('an agent', () => {
   });
 });
 
-describe('after a crash, the next agent', () => {
-  it('takes over what runs, and unloads what nobody wants any more', async () => {
+describe('a new agent after a crash', () => {
+  it('adopts the running units, and unloads those that were destroyed', async () => {
     await machines.launch('a.service', { on: 'm1' });
     await machines.launch('b.service', { on: 'm1' });
     const first = machines.start('m1');
@@ -259,7 +259,7 @@ describe('after a crash, the next agent', () => {
   });
 });
 
-describe('without the store', () => {
+describe('an agent that cannot reach the store', () => {
   /** Starts a machine and lets it run a.service for a while. */
   async function startMachine(): Promise<TestMachine> {
     await machines.launch('a.service', { on: 'm1' });
@@ -269,7 +269,7 @@ describe('without the store', () => {
     return machine;
   }
 
-  it('units go on for a time to live, and stop before others may start them', async () => {
+  it('keeps units running for most of a TTL, and stops them before others may start them', async () => {
     await machines.launch('g.service', { text: '[X-Fleet]\nGlobal=true' });
     const { units, line } = await startMachine();
     await untilStates('g.service', 'm1 loaded active');
@@ -284,7 +284,7 @@ describe('without the store', () => {
     expect(units.calls).not.toContain('stop g.service');
   });
 
-  it('units go on while no majority of its members serves, and stop a time to live later', async () => {
+  it('keeps units running while the store has no quorum, and stops them one TTL after the last proof', async () => {
     const { units, line, store } = await startMachine();
 
     line.isCut = true;
@@ -299,7 +299,7 @@ describe('without the store', () => {
     expect(units.calls).toContain('stop a.service');
   });
 
-  it('units do not rely on an outage that engines may not have noticed', async () => {
+  it('stops units if the outage is too short for engines to have noticed', async () => {
     const { units, line, store } = await startMachine();
 
     line.isCut = true;
@@ -311,33 +311,36 @@ describe('without the store', () => {
   });
 
   it.each([
-    ['start again if they are still here', 'm1', 'start a.service', 'active'],
-    ['leave if they are on another machine', 'm2', 'unload a.service', 'inactive'],
-  ])('stopped units wait for it, and then %s', async (_, target, call, activeState) => {
-    const { units, line } = await startMachine();
-    line.isCut = true;
-    await machines.pass(31_000);
-    units.calls.length = 0;
-    await machines.unplace('a.service', 'm1');
-    await machines.place('a.service', target);
+    ['restarts a unit that is still placed here', 'm1', 'start a.service', 'active'],
+    ['unloads a unit that has moved', 'm2', 'unload a.service', 'inactive'],
+  ])(
+    'waits for a fresh read after reconnecting, and then %s',
+    async (_, target, call, activeState) => {
+      const { units, line } = await startMachine();
+      line.isCut = true;
+      await machines.pass(31_000);
+      units.calls.length = 0;
+      await machines.unplace('a.service', 'm1');
+      await machines.place('a.service', target);
 
-    // The heartbeat recovers before the agent can read the current placements.
-    line.isCut = false;
-    line.cutKeys = /\/job$/;
-    await machines.pass(11_000, line);
-    const early = [...units.calls];
-    line.cutKeys = undefined;
-    await machines.until(() => expect(units.calls).toContain(call));
+      // The heartbeat recovers before the agent can read the current placements.
+      line.isCut = false;
+      line.cutKeys = /\/job$/;
+      await machines.pass(11_000, line);
+      const early = [...units.calls];
+      line.cutKeys = undefined;
+      await machines.until(() => expect(units.calls).toContain(call));
 
-    expect(early).toEqual([]);
-    expect(await units.states(['a.service'])).toMatchObject([{ activeState }]);
-  });
+      expect(early).toEqual([]);
+      expect(await units.states(['a.service'])).toMatchObject([{ activeState }]);
+    },
+  );
 });
 
-describe('a unit that does its work and ends', () => {
+describe('oneshot units', () => {
   const text = 'Type=oneshot\n';
 
-  it('does it on one machine only, until users ask again', async () => {
+  it('runs a oneshot on only one machine, until a user requests another start', async () => {
     await machines.launch('a.service', { on: 'm1', text });
     const first = machines.start('m1');
     await machines.until(async () => {
@@ -363,7 +366,7 @@ describe('a unit that does its work and ends', () => {
     expect(moved).toEqual(['load a.service', 'daemon-reload']);
   });
 
-  it('does it on each machine if it stays active afterwards', async () => {
+  it('runs a oneshot with RemainAfterExit= again on each new machine', async () => {
     await machines.launch('a.service', { on: 'm1', text: `${text}RemainAfterExit=yes\n` });
     const first = machines.start('m1');
     await machines.until(async () => expect(await states('a.service')).toHaveLength(1));

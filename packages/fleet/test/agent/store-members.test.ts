@@ -47,7 +47,7 @@ const member = (id: string, ...clientUrls: readonly string[]): MemberInfo => {
   return { id, name: id, peerUrls: [], clientUrls };
 };
 
-it('tells members that serve from those that are down or silent', async () => {
+it('distinguishes serving, leaderless, stopped and silent members', async () => {
   const stubs = await Promise.all(['a1', 'b2', 'c3', 'd4'].map(serve));
   const [, follower, stopped, silent] = stubs;
   const members = membersOf(() =>
@@ -62,7 +62,7 @@ it('tells members that serve from those that are down or silent', async () => {
   expect(await members.ask()).toEqual(['has a leader', 'has no leader', 'refused', 'silent']);
 });
 
-it('takes no refusal for an answer where the member has never answered', async () => {
+it('counts a refused connection only at a URL where that member has responded before', async () => {
   const local = await serve('a1');
   const members = membersOf(() => [
     member('a1', local.url),

@@ -53,7 +53,7 @@ describe('paths and methods', () => {
     ['GET', '/fleet/v1/units/a.service/', 404, ''],
     ['GET', '/fleet/v2/units', 404, ''],
     ['GET', '/metrics', 404, ''],
-  ])('%s %s is answered %i %j', async (method, path, status, message) => {
+  ])('responds to %s %s with %i %j', async (method, path, status, message) => {
     const got = await api.ask(method, path);
 
     expect([got.status, got.body]).toEqual([status, error(status, message)]);
@@ -63,15 +63,15 @@ describe('paths and methods', () => {
     });
   });
 
-  it('has the description for makers of client libraries', async () => {
+  it('serves the discovery document for client libraries', async () => {
     const got = await api.ask('GET', '/v1-alpha/discovery');
 
     expect(JSON.parse(got.body)).toMatchObject({ id: 'fleet:v1', rootUrl: '$ENDPOINT/' });
   });
 });
 
-describe('units', () => {
-  it('are listed in pages, by name, without what is empty', async () => {
+describe('/units', () => {
+  it('lists units by name in pages, omitting empty values', async () => {
     await cluster.addMachine('m1');
     await cluster.run('b.service', 'm1');
     await cluster.submit('c.service', 'inactive', '[Service]\nEnvironment=\nExecStart=/bin/a\n');
@@ -106,11 +106,11 @@ describe('units', () => {
     expect(second.body).not.toContain('nextPageToken');
   });
 
-  it('are none at first', async () => {
+  it('returns an empty object if there are no units', async () => {
     expect((await api.ask('GET', '/fleet/v1/units')).body).toBe('{}');
   });
 
-  it('are read by name, which may be encoded', async () => {
+  it('gets a unit by its URL-encoded name', async () => {
     await cluster.submit('a@1.service');
 
     const got = await api.ask('GET', '/fleet/v1/units/a%401.service?alt=json');
@@ -122,7 +122,7 @@ describe('units', () => {
     });
   });
 
-  it('are created, and changed', async () => {
+  it('creates a unit and changes its desired state', async () => {
     expect(await put('a.service', { options: [exec] })).toMatchObject({ status: 201, body: '' });
     expect(await targetOf('a.service')).toBe('inactive');
     expect(await put('a.service', { desiredState: 'launched' })).toMatchObject({ status: 204 });
@@ -132,7 +132,7 @@ describe('units', () => {
     expect(await targetOf('a.service')).toBe('loaded');
   });
 
-  it('stop when they get another text, unless a state is sent along', async () => {
+  it('makes a unit inactive when its text changes, unless a desired state is included', async () => {
     await cluster.submit('a.service', 'launched');
 
     const kept = { options: [{ ...exec, value: '/bin/b' }], desiredState: 'launched' };
@@ -184,7 +184,7 @@ describe('units', () => {
       'unable to decode body: options must be a list of objects with section, name and value',
     ],
     ['a.service', [], 400, 'unable to decode body: it is not an object'],
-  ])('are not changed by PUT %s %j', async (unit, body, status, message) => {
+  ])('rejects PUT %s %j and changes nothing', async (unit, body, status, message) => {
     await cluster.submit('there.service');
     await cluster.submit('there@.service');
 
@@ -194,7 +194,7 @@ describe('units', () => {
     expect((await cluster.registry.snapshot()).jobs.size).toBe(2);
   });
 
-  it('are taken as JSON only', async () => {
+  it('accepts only JSON bodies', async () => {
     const path = '/fleet/v1/units/a.service';
     const send = (headers: Record<string, string | string[]>, body = '{}'): Promise<Answer> =>
       api.ask('PUT', path, { body, headers });
@@ -209,7 +209,7 @@ describe('units', () => {
     expect((await send(json, '')).body).toBe(error(400, 'unable to decode body: it is empty'));
   });
 
-  it('are launched at the first look after a stop, for which fleetctl 1.0 waits in restart', async () => {
+  it('reports a unit as launched on the first read after a stop, as a fleetctl 1.0 restart needs', async () => {
     await cluster.addMachine('m1');
     await cluster.run('a.service', 'm1');
     const look = async (): Promise<unknown> =>
@@ -229,7 +229,7 @@ describe('units', () => {
     ]);
   });
 
-  it('are destroyed', async () => {
+  it('destroys a unit', async () => {
     await cluster.submit('a.service');
 
     expect(await api.ask('DELETE', '/fleet/v1/units/a.service')).toMatchObject({ status: 204 });
@@ -241,8 +241,8 @@ describe('units', () => {
   });
 });
 
-describe('states', () => {
-  it('are listed by unit and machine, and filtered', async () => {
+describe('/state', () => {
+  it('lists and filters states by unit and machine', async () => {
     await cluster.run('b.service', 'm1');
     await cluster.submit(
       'a.service',
@@ -274,7 +274,7 @@ describe('states', () => {
     expect(await list('?machineID=m3')).toEqual({});
   });
 
-  it('of a unit is that of its machine, and empty before there is one', async () => {
+  it("returns the state from the unit's own machine, or an empty object before there is one", async () => {
     await cluster.run('a.service', 'm2');
     await cluster.report('a.service', 'm1', { activeState: 'inactive' });
     await cluster.submit('b.service', 'launched');
@@ -286,11 +286,11 @@ describe('states', () => {
   });
 });
 
-describe('machines', () => {
+describe('/machines', () => {
   const patch = (operations: unknown): Promise<Answer> =>
     api.ask('PATCH', '/fleet/v1/machines', { body: JSON.stringify(operations), headers: json });
 
-  it('are listed', async () => {
+  it('lists machines', async () => {
     await cluster.addMachine('m2', { publicIp: '', metadata: new Map() });
     await cluster.addMachine('m1');
 
@@ -299,7 +299,7 @@ describe('machines', () => {
     );
   });
 
-  it('get other metadata, in both forms that clients know', async () => {
+  it('patches metadata, accepting both value formats that clients use', async () => {
     await cluster.addMachine('m1');
 
     const got = await patch([
@@ -323,7 +323,7 @@ describe('machines', () => {
     [{ op: 'remove', path: '/../metadata/a' }, 'machine metadata path invalid'],
     [{ op: 'remove', path: '/m1/metadata/..' }, 'machine metadata path invalid'],
     [{ op: 'add', path: '/m1/metadata/a' }, 'invalid value: add and replace require a value'],
-  ])('keep all metadata when one operation is %j', async (operation, message) => {
+  ])('applies no operation of a patch that contains %j', async (operation, message) => {
     await cluster.addMachine('m1');
 
     const got = await patch([{ op: 'remove', path: '/m1/metadata/region' }, operation]);

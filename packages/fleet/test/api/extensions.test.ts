@@ -42,7 +42,7 @@ beforeEach(async () => {
 });
 afterEach(() => api.close());
 
-describe('status and log', () => {
+describe('status and log endpoints', () => {
   it.each([
     ['units/a.service/status', 200, '● a.service on m1\n'],
     ['units/all.service/status?machineID=m2', 200, '● all.service on m2\n'],
@@ -52,13 +52,13 @@ describe('status and log', () => {
     ['units/a.service/log?machineID=m3', 404, '"message":""'],
     ['units/all.service/log', 409, 'specify one with machineID='],
     ['units/a.service/log?lines=x', 400, 'lines is not a number'],
-  ])('%s is answered %i', async (path, status, text) => {
+  ])('responds to %s with %i', async (path, status, text) => {
     const got = await api.ask('GET', `/ext/v1/${path}`);
 
     expect([got.status, got.body]).toEqual([status, expect.stringContaining(text)]);
   });
 
-  it('are followed until the client goes', async () => {
+  it('follows a log until the client disconnects', async () => {
     const path = '/ext/v1/units/a.service/log?follow=true';
     const asked = request({ socketPath: api.socket, path, agent: false });
     asked.end();
@@ -72,8 +72,8 @@ describe('status and log', () => {
   });
 });
 
-describe('a start request', () => {
-  it('is for units that are launched already', async () => {
+describe('start requests', () => {
+  it('records a restart request for a unit that is already launched', async () => {
     const got = await api.ask('POST', '/ext/v1/units/all.service/restart');
 
     const { startRequest } = (await cluster.registry.snapshot()).jobs.get('all.service')!;
@@ -84,7 +84,7 @@ describe('a start request', () => {
     ]);
   });
 
-  it('needs a unit that can start', async () => {
+  it('rejects a missing unit and a template', async () => {
     await cluster.submit('a@.service');
 
     expect((await api.ask('POST', '/ext/v1/units/b.service/start')).status).toBe(404);
@@ -92,6 +92,6 @@ describe('a start request', () => {
   });
 });
 
-it('shows the figures of the daemon', async () => {
+it("serves the daemon's metrics", async () => {
   expect((await api.ask('GET', '/metrics')).body).toBe('fleet_x 1\n');
 });

@@ -5,13 +5,13 @@ const all = Array.from({ length: 200 }, (_, i) => i);
 const page = (query: string, limit = 100): unknown =>
   pageOf(all, new URLSearchParams(query), limit);
 
-describe('a page', () => {
-  it('has the token of the next one as fleet writes it', () => {
+describe('pagination', () => {
+  it("encodes the next page's token as fleet does", () => {
     expect(page('')).toMatchObject({ items: all.slice(0, 100), next: 'ZAACAA==' });
     expect(pageToken(65_535, 62)).toBe('__8-AA==');
   });
 
-  it('is the last one when nothing follows', () => {
+  it('returns no token on the last page', () => {
     expect(page('nextPageToken=ZAACAA%3D%3D')).toEqual({ items: all.slice(100), next: undefined });
     expect(page('nextPageToken=ZAADAA==')).toEqual({ items: [], next: undefined });
   });
@@ -21,7 +21,7 @@ describe('a page', () => {
     ['nextPageToken=AgACAA==', 'token limit must be 100'],
     ['nextPageToken=ZAAAAA==', 'token page must be greater than zero'],
     ['nextPageToken=x', 'page token "x" is not valid: it must be 4 bytes in base64'],
-  ])('is refused for %s', (query, why) => {
+  ])('rejects %s', (query, why) => {
     expect(page(query)).toBe(why);
   });
 });

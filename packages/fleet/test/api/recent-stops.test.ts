@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { RecentStops } from '../../src/api/recent-stops.js';
 import { unitFile } from '../../src/model/unit-text.js';
 
-it('shows a unit as it is when nobody has looked for some seconds after its stop', async () => {
+it('reports the real state if the first read comes several seconds after the stop', async () => {
   const clock = new ManualClock();
   const stops = new RecentStops(clock);
   const view = {

@@ -41,19 +41,19 @@ const leaderless = {
   endpoint: '',
 };
 
-describe('without etcd', () => {
+describe('the API without etcd', () => {
   it.each([
     ['GET', '/fleet/v1/units'],
     ['GET', '/fleet/v1/state/a.service'],
     ['DELETE', '/fleet/v1/units/a.service'],
-  ])('%s %s says so, with the reason', async (method, path) => {
+  ])('responds to %s %s with 503 and the reason', async (method, path) => {
     const got = await api.ask(method, path);
 
     expect([got.status, got.body]).toEqual([503, expect.stringContaining(noEtcd)]);
     expect(got.body).toContain('ECONNREFUSED');
   });
 
-  it('the last known state is for clients that take it, and has its age', async () => {
+  it('serves the last snapshot with its age to clients that accept stale data', async () => {
     const unreachable = registry.snapshot.bind(registry);
     registry.snapshot = () => Promise.resolve(known);
     await api.ask('GET', '/fleet/v1/machines');
@@ -71,10 +71,10 @@ describe('without etcd', () => {
 
 it.each([
   [503, new EtcdApiError(leaderless)],
-  [503, new ClientError('E_UNKNOWN_OUTCOME', 'no answer')],
+  [503, new ClientError('E_UNKNOWN_OUTCOME', 'no response')],
   [500, new EtcdApiError({ ...leaderless, errorCode: 110 })],
   [500, new ClientError('E_BAD_ANSWER', 'secret')],
-])('answers %i for %s of the registry', async (status, error) => {
+])('responds with %i if the registry fails with %s', async (status, error) => {
   registry.snapshot = () => Promise.reject(error);
 
   const got = await api.ask('GET', '/fleet/v1/units');

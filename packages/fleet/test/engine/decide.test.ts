@@ -25,8 +25,8 @@ function place(
   return targetsOf(carriedOut(cluster, decide(cluster, calm).tasks));
 }
 
-describe('a unit', () => {
-  it('goes to the machine with the fewest units, and then to the first by id', () => {
+describe('placing a unit', () => {
+  it('picks the machine with the fewest units, breaking ties by ID', () => {
     const units = { 'a.service': {}, 'b.service': {}, 'c.service': {}, 'd.service': { on: 'm1' } };
 
     expect(place(three, units)).toEqual({
@@ -37,22 +37,22 @@ describe('a unit', () => {
     });
   });
 
-  it('stays where it can, however many are there', () => {
+  it('leaves a placed unit where it is, regardless of load', () => {
     const units = { 'a.service': { on: 'm2' }, 'b.service': { on: 'm2' } };
 
     expect(place(three, units)).toEqual({ 'a.service': 'm2', 'b.service': 'm2' });
   });
 
   it.each([
-    ['that nobody wants to run', 'a.service', { state: 'inactive' }],
+    ['that is inactive', 'a.service', { state: 'inactive' }],
     ['that is a template', 'a@.service', {}],
     ['that is global', 'a.service', { asks: ['Global=true'] }],
-  ] as const)('%s has no machine', (_, name, plan) => {
+  ] as const)('gives no machine to a unit %s', (_, name, plan) => {
     expect(place(three, { [name]: plan })).toEqual({});
     expect(place(three, { [name]: { ...plan, on: 'm1' } })).toEqual({});
   });
 
-  it('goes to the machine that it names, by the whole id or its first 8 characters', () => {
+  it('matches MachineID= by the full ID or its first 8 characters', () => {
     const machines = { '1111111122222222': {}, '3333333344444444': {} };
 
     const asked = place(machines, {
@@ -64,7 +64,7 @@ describe('a unit', () => {
     expect(asked).toEqual({ 'a.service': '3333333344444444', 'b.service': '3333333344444444' });
   });
 
-  it('needs one of the values for each key, and moves when its machine loses it', () => {
+  it('requires one allowed value for each metadata key, and moves a unit whose machine lacks one', () => {
     const machines = {
       m1: { region: 'us' },
       m2: { region: 'eu', disk: 'ssd' },
@@ -80,10 +80,10 @@ describe('a unit', () => {
   });
 });
 
-describe('units that exclude each other', () => {
+describe('conflicting units', () => {
   const alone = { asks: ['Conflicts=web@*.service'] };
 
-  it('are on different machines, and what is too much waits', () => {
+  it('spreads them over machines, and leaves the excess unplaced', () => {
     const units = Object.fromEntries([1, 2, 3, 4].map((i) => [`web@${i}.service`, alone]));
 
     expect(place(three, units)).toEqual({
@@ -93,13 +93,13 @@ describe('units that exclude each other', () => {
     });
   });
 
-  it('count also when only the other one says so, and the first by name stays', () => {
+  it('honors a one-sided conflict, and keeps the first by name in place', () => {
     const units = { 'a.service': { on: 'm1' }, 'b.service': { asks: ['Conflicts=a.*'], on: 'm1' } };
 
     expect(place(three, units)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
   });
 
-  it('do not go where a global one runs, and stay where one comes later', () => {
+  it('avoids machines with a conflicting global unit, but does not move for a later one', () => {
     const global = { asks: ['Global=true', 'MachineMetadata=disk=ssd'] };
     const asks = ['Conflicts=g.service'];
     const units = { 'a.service': { asks }, 'g.service': global };
@@ -111,8 +111,8 @@ describe('units that exclude each other', () => {
   });
 });
 
-describe('units that have to be together', () => {
-  it('go to a machine that is fit for all of them, in one round', () => {
+describe('units with MachineOf=', () => {
+  it('places a group in one round on a machine that fits all of it', () => {
     const machines = { m1: {}, m2: { disk: 'ssd' } };
     const units = {
       'db.service': {},
@@ -127,7 +127,7 @@ describe('units that have to be together', () => {
     expect(Object.keys(placed)).toHaveLength(4);
   });
 
-  it('move together', () => {
+  it('moves a group together', () => {
     const units = {
       'db.service': { asks: ['MachineID=m2'], on: 'm1' },
       'watch.service': { asks: ['MachineOf=db.service'], on: 'm1' },
@@ -136,7 +136,7 @@ describe('units that have to be together', () => {
     expect(place(three, units)).toEqual({ 'db.service': 'm2', 'watch.service': 'm2' });
   });
 
-  it('do not keep each other from running when no machine can take all', () => {
+  it('places part of a group if no machine can take all of it', () => {
     const units = {
       'db.service': {},
       'odd.service': { asks: ['MachineOf=db.service', 'MachineMetadata=disk=ssd'] },
@@ -146,7 +146,7 @@ describe('units that have to be together', () => {
     expect(place(three, units)).toEqual({ 'db.service': 'm1' });
   });
 
-  it('can be with a global unit', () => {
+  it('places a unit next to a global peer', () => {
     const units = {
       'agent.service': { asks: ['Global=true', 'MachineMetadata=disk=ssd'] },
       'watch.service': { asks: ['MachineOf=agent.service'] },
@@ -156,8 +156,8 @@ describe('units that have to be together', () => {
   });
 });
 
-describe('a unit that replaces another', () => {
-  it('leaves a global one alone, which has no other machine', () => {
+describe('units with Replaces=', () => {
+  it('does not displace a global unit, which has no other machine', () => {
     const cluster = clusterOf(
       { m1: {} },
       {
@@ -171,7 +171,7 @@ describe('a unit that replaces another', () => {
     expect(names).toEqual(['new.service', 'g.service']);
   });
 
-  it('pushes it to a machine that it fits, with the units that follow it', () => {
+  it('moves the replaced unit and its followers to a machine that fits', () => {
     const units = {
       'new.service': { asks: ['Replaces=old.service'], on: 'm1' },
       'old.service': { asks: ['MachineMetadata=disk=ssd'], on: 'm1' },
@@ -186,7 +186,7 @@ describe('a unit that replaces another', () => {
     });
   });
 
-  it('leaves it alone on another machine, and when each replaces the other', () => {
+  it('displaces nothing across machines or in a replacement cycle', () => {
     const circle = {
       'a.service': { asks: ['Replaces=b.service'], on: 'm1' },
       'b.service': { asks: ['Replaces=c.service'], on: 'm1' },
@@ -199,19 +199,19 @@ describe('a unit that replaces another', () => {
   });
 });
 
-describe('units of a machine that is gone', () => {
+describe('units on a lost machine', () => {
   const cluster = clusterOf(three, { 'a.service': { on: 'gone' }, 'b.service': { on: 'm1' } });
   const moved = ({ tasks }: Decision): readonly string[] =>
     tasks.map(({ kind, unit, machineId }) => `${kind} ${unit} ${machineId}`);
 
-  it('move', () => {
+  it('moves them to another machine', () => {
     const decision = decide(cluster, calm);
 
     expect(moved(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
     expect(decision.keeping).toBeUndefined();
   });
 
-  it('stay for a time to live after the store was away', () => {
+  it('holds them for one TTL after a store outage', () => {
     const memory = { ...calm.memory, storeSinceMs: calm.nowMs - 29_999 };
     const early = decide(cluster, { ...calm, memory });
     const late = decide(cluster, { ...calm, nowMs: calm.nowMs + 1, memory });
@@ -223,7 +223,7 @@ describe('units of a machine that is gone', () => {
     expect(moved(late)).toHaveLength(2);
   });
 
-  it('can be unloaded at any time', () => {
+  it('removes an inactive unit even during the hold', () => {
     const units = { 'a.service': { on: 'gone', state: 'inactive' } } as const;
     const memory = { ...calm.memory, storeSinceMs: calm.nowMs };
 
@@ -232,7 +232,7 @@ describe('units of a machine that is gone', () => {
     ]);
   });
 
-  describe('while fewer than half of the machines are there', () => {
+  describe('when fewer than half of the machines are up', () => {
     const five = clusterOf({ ...three, m4: {}, m5: {} }, { 'a.service': { on: 'm5' } });
     const left = (ids: readonly string[]): Assignments => ({
       ...five,
@@ -255,9 +255,9 @@ describe('units of a machine that is gone', () => {
     };
 
     it.each([
-      ['at once', [[1_000, ['m1', 'm2']]]],
+      ['all at once', [[1_000, ['m1', 'm2']]]],
       [
-        'one after the other within a time to live',
+        'one after another within a TTL',
         [
           [1_000, ['m1', 'm2', 'm3']],
           [29_000, ['m1', 'm2']],
@@ -270,20 +270,20 @@ describe('units of a machine that is gone', () => {
           [1_000_000, ['m1', 'm2']],
         ],
       ],
-    ] as const)('stay when those left %s', (_, times) => {
+    ] as const)('holds the units if the machines disappeared %s', (_, times) => {
       const decision = watch(times);
 
       expect([moved(decision), decision.keeping]).toEqual([[], 'only 2 of 5 machines are up']);
     });
 
-    it('move as soon as half of them are back, or if that is wanted', () => {
+    it('moves the units once half of the machines are back, or with movesInMinority', () => {
       const lost = [1_000, ['m1', 'm2']] as const;
 
       expect(moved(watch([lost, [1_000_000, ['m1', 'm2', 'm3']]]))).toHaveLength(2);
       expect(moved(watch([lost], { movesInMinority: true }))).toHaveLength(2);
     });
 
-    it('move when machines have left one by one', () => {
+    it('moves the units if the machines disappeared more than a TTL apart', () => {
       const decision = watch([
         [40_000, ['m1', 'm2', 'm3', 'm5']],
         [80_000, ['m1', 'm2', 'm5']],
@@ -296,8 +296,8 @@ describe('units of a machine that is gone', () => {
   });
 });
 
-describe('the work', () => {
-  it('does not grow with the square of the units', () => {
+describe('scheduling cost', () => {
+  it('does not grow quadratically with the number of units', () => {
     let comparisons = 0;
     const counted = ({ jobs, ...cluster }: Assignments): Assignments => ({
       ...cluster,

@@ -99,7 +99,7 @@ describe('the leading engine', () => {
     );
   });
 
-  it('hands over when it is closed', async () => {
+  it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };
     const first = startEngine('m1', lease);
     await untilLeader('m1');
@@ -110,7 +110,7 @@ describe('the leading engine', () => {
     await untilLeader('m2');
   });
 
-  it('is followed by another one when it is lost', async () => {
+  it('is replaced by another engine when its lease expires', async () => {
     const keys = new LeaseKeys({ etcd: client(), prefix: cluster.prefix });
     await keys.take({ machineId: 'lost', version: 1, ttlMs: 1_000 }, undefined);
 
@@ -119,7 +119,7 @@ describe('the leading engine', () => {
     await untilLeader('m1');
   });
 
-  it('does not take the time between its rounds for an outage', async () => {
+  it('does not mistake the interval between its rounds for an outage', async () => {
     await cluster.submit('a.service', 'launched');
     await cluster.place('a.service', 'lost');
     await cluster.addMachine('m1');
@@ -132,7 +132,7 @@ describe('the leading engine', () => {
     });
   });
 
-  it('moves nothing until machines had time to come back after an outage of the store', async () => {
+  it('moves nothing after a store outage until machines have had time to reconnect', async () => {
     await Promise.all([cluster.addMachine('m1'), cluster.addMachine('m2')]);
     await cluster.submit('a.service', 'launched');
     await cluster.place('a.service', 'm2');

@@ -18,7 +18,7 @@ function explain(
 describe('explainUnit', () => {
   it.each<[string, Readonly<Record<string, UnitPlan>>, string]>([
     [
-      'nobody wants to run',
+      'is inactive',
       { 'a.service': { state: 'inactive' } },
       'it has been submitted, but not loaded or started',
     ],
@@ -49,7 +49,7 @@ describe('explainUnit', () => {
       { 'a.service': { asks: ['Conflicts=g.*'] }, 'g.service': { asks: ['Global=true'] } },
       'no machine can run it. 1b7d4928..., m2: it conflicts with g.service',
     ],
-  ])('tells of a unit that %s', (_, units, summary) => {
+  ])('summarizes a unit that %s', (_, units, summary) => {
     expect(explain(units)?.summary).toBe(summary);
   });
 
@@ -58,13 +58,13 @@ describe('explainUnit', () => {
     [{ 'b.service': { state: 'inactive' } }, 'is inactive'],
     [{ 'b.service': { asks: ['MachineID=m3'] } }, 'has no machine either'],
     [{ 'b.service': { asks: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
-  ])('tells what is wrong with the unit that it has to be with: %j', (units, state) => {
+  ])('explains what is wrong with a MachineOf= peer: %j', (units, state) => {
     const found = explain({ 'a.service': { asks: ['MachineOf=b.service'] }, ...units });
 
     expect(found?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
   });
 
-  it('tells for each machine what is in the way', () => {
+  it('gives the obstacle for each machine', () => {
     const found = explain({
       'a.service': { asks: ['MachineOf=b.service', 'MachineMetadata=region=us'] },
       'b.service': { on: 'm2' },
@@ -76,7 +76,7 @@ describe('explainUnit', () => {
     });
   });
 
-  it('says when no engine leads, and nothing of a unit that does not exist', () => {
+  it('mentions a missing leader, and returns undefined for an unknown unit', () => {
     expect(explain({ 'a.service': {} }, { lease: undefined })?.summary).toBe(
       'it will be placed on 1b7d4928... once an engine is elected leader; there is no leader now',
     );

@@ -20,7 +20,7 @@ beforeEach(() => {
   keys = new LeaseKeys({ etcd: client(), prefix });
 });
 
-it('is one engine’s, for the time of the lease, in the form that fleet knows', async () => {
+it("grants leadership to one engine for the lease's TTL, in fleet's format", async () => {
   const [one, other] = [leadershipOf('m1'), leadershipOf('m2')];
 
   await one.claim();
@@ -37,7 +37,7 @@ it('is one engine’s, for the time of the lease, in the form that fleet knows',
   expect(one.isLeading).toBe(true);
 });
 
-it('is taken over at once from an engine that ran on the same machine', async () => {
+it('takes over the lease immediately from an earlier engine on the same machine', async () => {
   await leadershipOf('m1').claim();
   const next = leadershipOf('m1');
 
@@ -46,7 +46,7 @@ it('is taken over at once from an engine that ran on the same machine', async ()
   expect(next.isLeading).toBe(true);
 });
 
-it('is lost when another engine has the lease', async () => {
+it('loses leadership when another engine holds the lease', async () => {
   const one = leadershipOf('m1');
   await one.claim();
   await client().keys.set(`${prefix}lease/engine-leader`, '{"MachineID":"m2","Version":1}');
@@ -56,7 +56,7 @@ it('is lost when another engine has the lease', async () => {
   expect(one.isLeading).toBe(false);
 });
 
-it('is taken from an older engine, and counts when the time of that one is over', async () => {
+it('takes the lease from an older engine, but leads only after the old lease would have expired', async () => {
   await client().keys.set(`${prefix}lease/engine-leader`, 'm0', { ttl: 5 });
   const one = leadershipOf('m1');
 
@@ -67,7 +67,7 @@ it('is taken from an older engine, and counts when the time of that one is over'
   expect([early, one.isLeading]).toEqual([false, true]);
 });
 
-it('is not for an engine that is older than the cluster asks for', async () => {
+it('does not lead if the cluster requires a newer engine version', async () => {
   const one = leadershipOf('m1');
   await one.claim();
   await client().keys.set(`${prefix}engine/version`, '2');
@@ -78,7 +78,7 @@ it('is not for an engine that is older than the cluster asks for', async () => {
   expect((await valuesBelow(client(), prefix)).get('engine/version')).toBe('2');
 });
 
-it('raises the version that older engines have agreed on', async () => {
+it('raises the version that older engines agreed on', async () => {
   await client().keys.set(`${prefix}engine/version`, '0');
 
   await leadershipOf('m1').claim();
@@ -86,7 +86,7 @@ it('raises the version that older engines have agreed on', async () => {
   expect((await valuesBelow(client(), prefix)).get('engine/version')).toBe('1');
 });
 
-it('ends with its word, for others to lead at once', async () => {
+it('lets another engine lead immediately after resigning', async () => {
   const [one, other] = [leadershipOf('m1'), leadershipOf('m2')];
   await one.claim();
 

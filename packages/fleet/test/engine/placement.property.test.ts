@@ -87,7 +87,7 @@ function fits(job: Job, id: string, all: Assignments): boolean {
   );
 }
 
-it('no two units that exclude each other are on one machine, and only machines that are there have any', () => {
+it('never places conflicting units together, or any unit on an absent machine', () => {
   fc.assert(
     fc.property(cluster, (before) => {
       const after = round(before);
@@ -121,7 +121,7 @@ const needsWhatItExcludes = clusterOf(
   },
 );
 
-it('every unit that fits somewhere has a machine after two rounds, and in the end none moves', () => {
+it('places every unit that fits within two rounds, and eventually stops moving units', () => {
   fc.assert(
     fc.property(cluster, (before) => {
       const after = round(round(before));
@@ -162,7 +162,7 @@ const yieldsToAnotherGlobal = clusterOf(
   },
 );
 
-it('no unit takes the place of a global one', () => {
+it('never displaces a global unit with a newly placed one', () => {
   fc.assert(
     fc.property(cluster, (before) => {
       const after = round(before);
@@ -181,7 +181,7 @@ it('no unit takes the place of a global one', () => {
   );
 });
 
-it('the order in which a cluster is read changes nothing', () => {
+it('decides the same regardless of the order in which the cluster is read', () => {
   fc.assert(
     fc.property(cluster, (before) => {
       const turned = {

@@ -6,8 +6,8 @@ import { fleetctl } from '../support/fleetctl.js';
 const read = (line: string, environment: Record<string, string> = {}) =>
   readCommandLine(line.split(' '), environment);
 
-describe('a command line', () => {
-  it('has flags anywhere, and short names of commands', () => {
+describe('readCommandLine', () => {
+  it('accepts flags anywhere, and abbreviated commands', () => {
     const { command, flags, words } = read('--endpoint http://a list-m --l --fields=ip x');
 
     expect([command, words]).toEqual(['list-machines', ['x']]);
@@ -19,7 +19,7 @@ describe('a command line', () => {
     ]);
   });
 
-  it('counts before the environment, which counts before the defaults', () => {
+  it('prefers flags to environment variables, and those to the defaults', () => {
     const environment = { FLEETCTL_ENDPOINT: 'http://b', FLEETCTL_DEBUG: '1', FLEETCTL_TUNNEL: '' };
 
     expect(read('cat', environment).flags.text('endpoint')).toBe('http://b');
@@ -39,7 +39,7 @@ describe('a command line', () => {
     ['--endpoint', '--endpoint needs a value. See fleetctl --help'],
     ['start --no-block=x', '--no-block: "x" must be true or false. See fleetctl --help'],
     ['start --block-attempts x', '--block-attempts: "x" is not a number. See fleetctl --help'],
-  ])('that means nothing ends with 2: %s', async (line, message) => {
+  ])('rejects an invalid command line with exit code 2: %s', async (line, message) => {
     const ran = await fleetctl(line.split(' '));
 
     expect(ran).toMatchObject({ code: 2, stdout: '', stderr: `fleetctl: ${message}\n` });
@@ -48,7 +48,7 @@ describe('a command line', () => {
 });
 
 describe('help', () => {
-  it('names every command, and is what fleetctl alone prints', async () => {
+  it('lists every command, and is printed when no command is given', async () => {
     const { stdout, code } = await fleetctl([]);
 
     expect(code).toBe(0);
@@ -56,7 +56,7 @@ describe('help', () => {
     expect((await fleetctl(['-h'])).stdout).toBe(stdout);
   });
 
-  it('of a command has its flags', async () => {
+  it('lists the flags of a command', async () => {
     const { stdout } = await fleetctl(['help', 'journal']);
 
     expect(stdout).toContain('  -f, --follow');
@@ -64,6 +64,6 @@ describe('help', () => {
   });
 });
 
-it.each(['verify a', 'submit --sign a'])('%s ends with 2, as it is deprecated', async (line) => {
+it.each(['verify a', 'submit --sign a'])('exits with 2 for the deprecated %s', async (line) => {
   expect((await fleetctl(line.split(' '))).code).toBe(2);
 });

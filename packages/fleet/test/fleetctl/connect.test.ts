@@ -30,7 +30,7 @@ async function listen(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-describe('an endpoint', () => {
+describe('endpoints', () => {
   it.each([
     ['unix://var/run/fleet.sock', 'unable to connect to host "var" with scheme "unix"'],
     ['127.0.0.1:1', 'URL scheme undefined'],
@@ -39,20 +39,20 @@ describe('an endpoint', () => {
       'unix:///no/such.sock',
       'cannot reach fleetd at unix:///no/such.sock: the socket does not exist',
     ],
-  ])('%s is refused with the reason', async (endpoint, why) => {
+  ])('rejects %s with a reason', async (endpoint, why) => {
     const ran = await fleetctl(['--endpoint', endpoint, 'list-units']);
 
     expect(ran.code).toBe(1);
     expect(ran.stderr).toContain(why);
   });
 
-  it('may be HTTP, and nobody may listen there', async () => {
+  it('reports a refused connection to an HTTP endpoint', async () => {
     const ran = await fleetctl(['--endpoint', await refusingUrl(), 'list-units']);
 
     expect(ran.stderr).toContain('connection refused. Is fleetd running there?');
   });
 
-  it('that is an etcd is told from a fleetd', async () => {
+  it('suggests --driver=etcd when the endpoint is an etcd', async () => {
     const endpoint = client().endpoints[0] ?? '';
 
     const ran = await fleetctl(['--endpoint', endpoint, '--driver=API', 'list-units']);
@@ -60,7 +60,7 @@ describe('an endpoint', () => {
     expect(ran.stderr).toContain('For etcd, add --driver=etcd');
   });
 
-  it('may answer what no fleetd answers', async () => {
+  it('reports a response that is not from a fleetd', async () => {
     const place = await listen(createServer((_request, response) => response.end('<html>')));
 
     const ran = await fleetctl(['--endpoint', `http://${place}`, 'list-units']);
@@ -68,7 +68,7 @@ describe('an endpoint', () => {
     expect(ran.stderr).toContain('returned 200 with "<html>"');
   });
 
-  it('that gives no answer is an error with a code', async () => {
+  it('fails with E_FLEET_API when the endpoint is unreachable', async () => {
     const address = { socketPath: `${world.folder}/none.sock` };
     const trace = (): void => undefined;
     const requests = new ApiRequests({ address, takesStale: false, trace });
@@ -76,14 +76,14 @@ describe('an endpoint', () => {
     await expect(requests.exchange('GET', '/')).rejects.toMatchObject({ code: 'E_FLEET_API' });
   });
 
-  it('with an unknown driver is refused', async () => {
+  it('rejects an unknown driver', async () => {
     const ran = await fleetctl(['--driver', 'foo', 'list-units']);
 
     expect(ran.stderr).toContain('Unable to initialize client: unrecognized driver "foo"');
   });
 });
 
-it.runIf(opensslFound)('HTTPS needs the CA of fleetd', async () => {
+it.runIf(opensslFound)('requires the CA of fleetd for HTTPS', async () => {
   const ca = makeAuthority(world.folder);
   const { cert, key } = ca.issue('fleetd', {});
   const files = { cert: readFileSync(cert), key: readFileSync(key) };
@@ -97,13 +97,13 @@ it.runIf(opensslFound)('HTTPS needs the CA of fleetd', async () => {
   expect((await fleetctl(['--ca-file', ca.cert, ...list])).stdout).toBe('m1...\n');
 });
 
-it('--debug shows the requests', async () => {
+it('prints the requests with --debug', async () => {
   const { stderr } = await world.run('--debug cat a');
 
   expect(stderr).toContain(`GET unix://${world.api.socket}/fleet/v1/units/a.service\n404 `);
 });
 
-it('lists what fleetd knew while etcd gives no answer, and says so', async () => {
+it('lists stale data with a warning while fleetd cannot reach etcd', async () => {
   const { registry } = world.cluster;
   await world.run('list-machines');
   await world.agent.stop();
@@ -116,7 +116,7 @@ it('lists what fleetd knew while etcd gives no answer, and says so', async () =>
 });
 
 describe('--tunnel', () => {
-  it('has ssh forward a socket to fleetd', async () => {
+  it('uses ssh to forward a local socket to fleetd', async () => {
     const started: string[] = [];
     let socket = '';
 
@@ -142,14 +142,14 @@ describe('--tunnel', () => {
     expect(existsSync(socket)).toBe(false);
   });
 
-  it('ends with ssh', async () => {
+  it('fails when ssh exits', async () => {
     const ran = await world.run('--tunnel bastion list-machines');
 
     expect(ran.stderr).toContain('ssh could not open a tunnel to bastion (exit code 1)');
   });
 });
 
-it('fd-forward connects its input and output with a socket', async () => {
+it('connects standard input and output to a socket with fd-forward', async () => {
   const input = new PassThrough();
   const output = new PassThrough();
   input.write('GET /fleet/v1/machines HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');

@@ -26,39 +26,42 @@ function useUnits(more: Parameters<typeof World.start>[1] = {}): void {
   afterAll(() => world.close());
 }
 
-describe('with a fleetd that passes reports on', () => {
+describe('a fleetd that serves status and logs', () => {
   useUnits({ reports });
 
   it.each([
     ['status a g', 0, '● a.service on m1\n\n● g.service on m1\n'],
     ['journal -n 3 a', 0, 'a.service 3\n'],
-  ])('%s needs no ssh', async (line, code, stdout) => {
+  ])('runs %s without ssh', async (line, code, stdout) => {
     expect(await world.run(line)).toEqual({ code, stdout, stderr: '', programs: [] });
   });
 
-  it('formats of journalctl come through ssh', async () => {
+  it('uses ssh for other journalctl output formats', async () => {
     expect((await world.run('journal -o json a')).programs).toHaveLength(1);
   });
 
-  it('the exit code of status is that of systemctl', async () => {
+  it('exits from status with the same code as systemctl', async () => {
     await world.run('stop a');
 
     expect((await world.run('status a')).code).toBe(3);
   });
 });
 
-describe('with a node that is a plain process', () => {
+describe('a process node', () => {
   useUnits({ publicIp: '127.9.0.3' });
 
-  it.each(['status a', 'ssh a'])('%s runs no ssh, since there is no sshd', async (line) => {
-    const ran = await world.run(line, { environment: { CORRAL_DIAL: '9.1' } });
+  it.each(['status a', 'ssh a'])(
+    'does not run ssh for %s, because there is no sshd',
+    async (line) => {
+      const ran = await world.run(line, { environment: { CORRAL_DIAL: '9.1' } });
 
-    expect(ran).toMatchObject({ code: 1, programs: [] });
-    expect(ran.stderr).toMatch(/^process nodes have no sshd, .+ corral exec\n$/);
-  });
+      expect(ran).toMatchObject({ code: 1, programs: [] });
+      expect(ran.stderr).toMatch(/^process nodes have no sshd, .+ corral exec\n$/);
+    },
+  );
 });
 
-describe('with another fleetd', () => {
+describe('a fleetd that serves no status or logs', () => {
   useUnits();
 
   it.each([
@@ -74,11 +77,11 @@ describe('with another fleetd', () => {
       '--tunnel= --known-hosts-file k --strict-host-key-checking=false ssh -m m1',
       'ssh -o ConnectTimeout=10 -o UserKnownHostsFile=k -o StrictHostKeyChecking=no -l core -- 10.0.0.3',
     ],
-  ])('%s runs ssh', async (line, program) => {
+  ])('runs ssh for %s', async (line, program) => {
     expect((await world.run(line)).programs).toEqual([program]);
   });
 
-  it('the machine that fleetctl runs on is asked directly', async () => {
+  it('queries systemd directly on the local machine', async () => {
     const { programs } = await world.run('status a', { machineId: () => 'm1' });
 
     expect(programs).toEqual(['systemctl status -l a.service']);
@@ -89,7 +92,7 @@ describe('with another fleetd', () => {
     ['ssh -m x', 'machine does not exist'],
     ['ssh -m m -u a', 'both machine and unit flags provided'],
     ['ssh m', 'found more than one machine'],
-  ])('%s has no way to a machine', async (line, why) => {
+  ])('fails when %s does not identify one machine', async (line, why) => {
     await world.cluster.addMachine('m2');
 
     const ran = await world.run(line);
@@ -99,7 +102,7 @@ describe('with another fleetd', () => {
   });
 });
 
-describe('for a caller that reaches machines by itself', () => {
+describe('a caller that provides its own way to run commands on machines', () => {
   useUnits();
 
   it.each([
@@ -107,7 +110,7 @@ describe('for a caller that reaches machines by itself', () => {
     ['journal -o cat a', 'm1: journalctl --unit a.service --no-pager -n 10 --output cat'],
     ['ssh a ls -l', 'm1, shell: ls -l'],
     ['ssh m1', 'm1, shell: '],
-  ])('%s needs no ssh', async (line, wanted) => {
+  ])('runs %s without ssh', async (line, wanted) => {
     const asked: string[] = [];
     const reach: Reach = {
       run: (machine, words) => Promise.resolve(6 + asked.push(`${machine}: ${words.join(' ')}`)),
@@ -119,7 +122,7 @@ describe('for a caller that reaches machines by itself', () => {
     expect([code, programs, asked]).toEqual([7, [], [wanted]]);
   });
 
-  it('no socket of its own machine is opened', async () => {
+  it("rejects fd-forward, which would open a socket on the caller's machine", async () => {
     const reach: Reach = { run: () => Promise.resolve(0), shell: () => Promise.resolve(0) };
 
     const ran = await world.run(`fd-forward ${world.api.socket}`, { reach });

@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => world.close());
 
 describe('start', () => {
-  it('waits while a unit is activating, and says so after some seconds', async () => {
+  it('waits while a unit is activating, and reports that after a few seconds', async () => {
     const { outcomes } = world.agent;
     outcomes.set('a.service', { activeState: 'activating', subState: 'start-pre' });
     const stderr: string[] = [];
@@ -35,7 +35,7 @@ describe('start', () => {
     );
   });
 
-  it('says why a unit has no machine, as explain does', async () => {
+  it('reports why a unit has no machine, as explain does', async () => {
     world.agent.unplaced.add('a.service');
     world.write('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
 
@@ -54,7 +54,7 @@ describe('start', () => {
     expect((await world.run('explain b')).stderr).toBe('Unit b.service not found\n');
   });
 
-  it('fails with a unit that fails', async () => {
+  it('fails when the unit fails', async () => {
     world.agent.outcomes.set('a.service', { activeState: 'failed', subState: 'failed' });
 
     const ran = await world.run('start ./a.service');
@@ -67,7 +67,7 @@ describe('start', () => {
     });
   });
 
-  it('starts a unit again that has failed since', async () => {
+  it('starts a launched unit again after it has failed', async () => {
     const { agent } = world;
     agent.outcomes.set('a.service', { activeState: 'failed', subState: 'failed' });
     await world.run('start ./a.service');
@@ -76,7 +76,7 @@ describe('start', () => {
     expect(agent.deeds).toEqual(['start a.service', 'stop a.service', 'start a.service']);
   });
 
-  it('takes a oneshot unit that has ended for a success, and no other', async () => {
+  it('counts an exited unit as a success only if it is a oneshot unit', async () => {
     const ended = { activeState: 'inactive', subState: 'dead' };
     world.write('once.service', '/bin/a', 'Type=oneshot\n');
     world.agent.outcomes.set('once.service', ended).set('a.service', ended);
@@ -95,7 +95,7 @@ describe('start', () => {
     expect(ran.stdout).toBe('Unit a.service inactive\nTriggered unit a.service start\n');
   });
 
-  it('ends when the user interrupts it', async () => {
+  it('exits with 130 when interrupted', async () => {
     world.agent.unplaced.add('a.service');
     const interrupt = new AbortController();
     const stderr = (): void => interrupt.abort();
@@ -108,7 +108,7 @@ describe('start', () => {
 });
 
 describe('restart', () => {
-  it('stops and starts units, one after the other', async () => {
+  it('stops and starts the units one at a time', async () => {
     world.write('b.service', '/bin/b');
     await world.run('start ./a.service ./b.service');
     world.agent.deeds.length = 0;
@@ -120,7 +120,7 @@ describe('restart', () => {
     expect(world.agent.deeds).toEqual(deeds);
   });
 
-  it('leaves a unit launched when the user loses patience', async () => {
+  it('leaves the unit launched when interrupted', async () => {
     await world.run('start ./a.service');
     await world.agent.stop();
     const interrupt = new AbortController();
@@ -133,7 +133,7 @@ describe('restart', () => {
     expect(jobs.get('a.service')?.targetState).toBe('launched');
   });
 
-  it('asks all machines of a global unit', async () => {
+  it('requests a restart on all machines of a global unit', async () => {
     world.write('g.service', '/bin/g', globalUnit);
     await world.run('start ./g.service');
 
@@ -144,7 +144,7 @@ describe('restart', () => {
     expect(jobs.get('g.service')?.startRequest?.command).toBe('restart');
   });
 
-  it('leaves a unit alone that nobody has started', async () => {
+  it('skips an inactive unit', async () => {
     await world.run('submit ./a.service');
 
     const ran = await world.run('restart a');
@@ -153,7 +153,7 @@ describe('restart', () => {
     expect(ran.code).toBe(0);
   });
 
-  it('fails for a unit that nobody knows, and restarts no other', async () => {
+  it('fails for an unknown unit, and restarts none of the others', async () => {
     await world.run('start ./a.service');
 
     const ran = await world.run('restart a typo');
@@ -165,7 +165,7 @@ describe('restart', () => {
 });
 
 describe('stop', () => {
-  it('fails for a unit that nobody has started, and stops the others', async () => {
+  it('fails for an inactive unit, but stops the others', async () => {
     world.write('b.service', '/bin/b');
     await world.run('submit ./a.service');
     await world.run('start ./b.service');
@@ -178,7 +178,7 @@ describe('stop', () => {
   });
 });
 
-it('stops a unit that waits for a machine', async () => {
+it('stops a unit that is still waiting for a machine', async () => {
   world.agent.unplaced.add('a.service');
   await world.run('start --no-block ./a.service');
 

@@ -14,13 +14,13 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-describe('a changed file', () => {
+describe('a local file that differs from the cluster', () => {
   it.each([
     ['submit', 'inactive'],
     ['load', 'loaded'],
     ['start', 'launched'],
     ['restart', 'inactive'],
-  ])('is named by %s without --replace, which goes on', async (command, state) => {
+  ])('makes %s warn and continue without --replace', async (command, state) => {
     await world.run('submit ./a.service');
     world.write('a.service', '/bin/b');
 
@@ -33,7 +33,7 @@ describe('a changed file', () => {
     expect(await world.targetOf('a.service')).toBe(state);
   });
 
-  it('replaces a unit that runs, with start', async () => {
+  it('replaces a running unit with start --replace', async () => {
     await world.run('start ./a.service');
     world.write('a.service', '/bin/b');
 
@@ -43,7 +43,7 @@ describe('a changed file', () => {
     expect(await world.textOf('a.service')).toContain('/bin/b');
   });
 
-  it('replaces a unit that runs, with load, which stops it', async () => {
+  it('replaces and stops a running unit with load --replace', async () => {
     await world.run('start ./a.service');
     world.write('a.service', '/bin/b');
 
@@ -54,7 +54,7 @@ describe('a changed file', () => {
     expect(await world.targetOf('a.service')).toBe('loaded');
   });
 
-  it('does not stop a unit that runs, with submit', async () => {
+  it('does not replace or stop a running unit with submit --replace', async () => {
     await world.run('start ./a.service');
     world.write('a.service', '/bin/b');
 
@@ -66,7 +66,7 @@ describe('a changed file', () => {
     expect(world.agent.deeds).toEqual(['start a.service']);
   });
 
-  it('that is the same says so', async () => {
+  it('reports that there is nothing to replace when the file is unchanged', async () => {
     await world.run('submit ./a.service');
 
     const ran = await world.run('submit --replace ./a.service');
@@ -75,8 +75,8 @@ describe('a changed file', () => {
   });
 });
 
-describe('a unit that the cluster has', () => {
-  it('starts although its file is broken, and is not replaced by that', async () => {
+describe('a unit that is already in the cluster', () => {
+  it('starts even if its local file is invalid, and is not replaced by that file', async () => {
     await world.run('submit ./a.service');
     writeFileSync(join(world.folder, 'a.service'), '[Service\n');
 
@@ -88,7 +88,7 @@ describe('a unit that the cluster has', () => {
     expect(await world.textOf('a.service')).toContain('/bin/a');
   });
 
-  it('is not replaced without a file', async () => {
+  it('is not replaced without a local file', async () => {
     await world.run('submit ./a.service');
 
     const ran = await world.run('start --replace a');
@@ -98,8 +98,8 @@ describe('a unit that the cluster has', () => {
   });
 });
 
-describe('an instance', () => {
-  it('gets the text of the template beside it, or of the one in the cluster', async () => {
+describe('a template instance', () => {
+  it('uses the template file next to it, or the template in the cluster', async () => {
     world.write('w@.service', '/bin/w %i');
     await world.run('submit ./w@1.service ./w@.service');
     await world.run('submit w@2');
@@ -109,7 +109,7 @@ describe('an instance', () => {
     expect((await world.run('start w@')).stderr).toContain('cannot activate template "w@.service"');
   });
 
-  it('gets the text of the cluster where the template beside it has changed', async () => {
+  it("uses the cluster's template when the local template differs", async () => {
     world.write('w@.service', '/bin/w');
     await world.run('submit ./w@.service');
     world.write('w@.service', '/bin/v');
@@ -121,7 +121,7 @@ describe('an instance', () => {
     expect(await world.textOf('w@1.service')).toContain('/bin/w');
   });
 
-  it('gets its own file, whatever the template is', async () => {
+  it('prefers its own file to any template', async () => {
     world.write('w@.service', '/bin/w');
     await world.run('submit ./w@.service');
     world.write('w@1.service', '/bin/own');
@@ -133,7 +133,7 @@ describe('an instance', () => {
   });
 });
 
-it('a bad file keeps all others of the command out', async () => {
+it('submits no unit when one of the files is invalid', async () => {
   world.write('b.service', '/bin/b', '[X-Fleet]\nMachineMetadata=x\n');
 
   const ran = await world.run('submit ./a.service ./b.service ./c.foo.service c!');
@@ -148,7 +148,7 @@ it('a bad file keeps all others of the command out', async () => {
   expect(await world.textOf('a.service')).toBeUndefined();
 });
 
-it('warns of requirements that nobody knows', async () => {
+it('warns about unknown [X-Fleet] requirements', async () => {
   world.write('b.service', '/bin/b', '[X-Fleet]\nFoo=x\n');
 
   const { stderr } = await world.run('submit ./b.service');
@@ -156,7 +156,7 @@ it('warns of requirements that nobody knows', async () => {
   expect(stderr).toContain('unrecognized requirement in [X-Fleet] section: "Foo"');
 });
 
-it('takes units of every type by their name', async () => {
+it('accepts other unit types by their file extension', async () => {
   world.write('b.target', '/bin/b');
 
   expect((await world.run('submit ./b.target')).stdout).toBe('Unit b.target inactive\n');

@@ -20,8 +20,8 @@ function configOf(text: string, environment: Readonly<Record<string, string>> = 
   return read.config;
 }
 
-describe('settings', () => {
-  it('have fleet’s defaults', () => {
+describe('fleetd settings', () => {
+  it("uses fleet's defaults", () => {
     expect(configOf('')).toMatchObject({
       isVerbose: false,
       etcd: { endpoints: ['http://127.0.0.1:2379', 'http://127.0.0.1:4001'], username: undefined },
@@ -41,7 +41,7 @@ describe('settings', () => {
     });
   });
 
-  it('name the places where it listens', () => {
+  it('parses the listen addresses and the reports port', () => {
     const text = 'listen=unix:///run/fleet.sock, http://127.0.0.1:49153\nreports_port=4002\n';
 
     expect(configOf(text)).toMatchObject({
@@ -52,7 +52,7 @@ describe('settings', () => {
     expect(() => configOf('reports_port=70000')).toThrow('70000 is not a port');
   });
 
-  it('add metadata that the user has not given', () => {
+  it('applies default_metadata to the keys that the user has not set', () => {
     const text = 'default_metadata=role=worker\n';
 
     expect(configOf(text).metadata).toEqual(new Map([['role', 'worker']]));
@@ -67,7 +67,7 @@ describe('settings', () => {
     );
   });
 
-  it('come from the file, and before that from the environment', () => {
+  it('reads the config file, and lets the environment override it', () => {
     const text = `
       # comment
       ; comment
@@ -94,7 +94,7 @@ describe('settings', () => {
     });
   });
 
-  it('that are not known any more, or never were, are told and left out', () => {
+  it('ignores removed and unknown settings with a notice', () => {
     const { notices } = configOf('verify_units=true\nagent_tll=30s\nunits_directory=/x\n', {
       FLEET_AUTHORIZED_KEYS_FILE: '/keys',
       FLEET_ENABLE_GRPC: 'true',
@@ -122,7 +122,7 @@ describe('settings', () => {
       'true',
       'only the system instance of systemd is supported. Remove this setting',
     ],
-  ])('that mean nothing stop the start: %s=%s', (name, value, why) => {
+  ])('rejects %s=%s', (name, value, why) => {
     expect(() => configOf('', { [name]: value })).toThrow(
       expect.objectContaining({
         code: 'E_FLEETD_CONFIG',
@@ -132,21 +132,21 @@ describe('settings', () => {
   });
 });
 
-describe('the command line', () => {
+describe('the fleetd command line', () => {
   it.each([
     [['--version'], 0, 'fleetd version v1.0.0\n'],
     [['version'], 0, 'fleetd version v1.0.0\n'],
     [['list-units'], 1, 'Did you mean to invoke fleetctl instead?'],
     [['--nonsense'], 2, 'flag provided but not defined: -nonsense'],
     [['--help'], 0, 'Usage of fleetd:'],
-  ])('%j ends with %i', (words, code, text) => {
+  ])('handles %j with exit code %i', (words, code, text) => {
     const read = readConfig(words, {});
 
     expect(read).toMatchObject({ kind: 'exit', code });
     expect(read.kind === 'exit' && read.stdout + read.stderr).toContain(text);
   });
 
-  it.each([['missing'], ['.']])('cannot name a file that is none: %s', (name) => {
+  it.each([['missing'], ['.']])('rejects a config path that is not a readable file: %s', (name) => {
     expect(() => readConfig(['--config', join(folder, name)], {})).toThrow(
       `cannot read the configuration ${join(folder, name)}`,
     );

@@ -54,7 +54,7 @@ function start(
 const activeIn = async (units: FakeUnits): Promise<number> =>
   (await units.states()).filter(({ activeState }) => activeState === 'active').length;
 
-it('five machines share a hundred units, and then ask the store less than 20 times a second', async () => {
+it('spreads 100 units over five machines, which then send under 20 requests per second to the store', async () => {
   const clock = new ManualClock();
   const keyPrefix = '/idle/';
   const registry = new Registry({ etcd: client(), prefix: keyPrefix, logger: silentLogger });

@@ -18,7 +18,7 @@ beforeEach(() => {
 const open = (path = 'run/fence'): FenceFile =>
   new FenceFile({ path: join(folder, path), uptimeMs: () => uptimeMs, logger: log });
 
-it('the next daemon goes on counting', () => {
+it('lets the next daemon continue the countdown', () => {
   expect(open().ageMs()).toBeUndefined();
   open().keep(2_000);
   uptimeMs += 5_000;
@@ -26,7 +26,7 @@ it('the next daemon goes on counting', () => {
   expect(open().ageMs()).toBe(7_000);
 });
 
-it('a time of an earlier boot, or none, does not count', () => {
+it('ignores a time from an earlier boot, and invalid contents', () => {
   open().keep(0);
   uptimeMs = 50;
   expect(open().ageMs()).toBeUndefined();
@@ -35,7 +35,7 @@ it('a time of an earlier boot, or none, does not count', () => {
   expect(open().ageMs()).toBeUndefined();
 });
 
-it('a file that cannot be written is told once', () => {
+it('logs a write failure only once', () => {
   writeFileSync(join(folder, 'file'), '');
   const fence = open('file/fence');
 

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { localAddress, readMachineId } from '../../src/fleetd/machine.js';
 import { newFolder } from '../support/folder.js';
 
-describe('the id of a machine', () => {
-  it('is the text of its file', () => {
+describe('readMachineId', () => {
+  it('returns the contents of the file', () => {
     const file = join(newFolder(), 'id');
     writeFileSync(file, '0123456789abcdef0123456789abcdef\n');
 
@@ -16,7 +16,7 @@ describe('the id of a machine', () => {
   it.each([
     ['', 'is empty'],
     ['a/b', 'contains "a/b"'],
-  ])('cannot be %j', (text, why) => {
+  ])('rejects %j', (text, why) => {
     const file = join(newFolder(), 'id');
     writeFileSync(file, text);
 
@@ -25,14 +25,14 @@ describe('the id of a machine', () => {
     );
   });
 
-  it('is missed with its file', () => {
+  it('throws if the file is missing', () => {
     expect(() => readMachineId(join(newFolder(), 'none'))).toThrow(
       'unable to determine local machine ID: ENOENT',
     );
   });
 });
 
-describe('the address of a machine', () => {
+describe('localAddress', () => {
   const at = (address: string, more: Partial<NetworkInterfaceInfo> = {}): NetworkInterfaceInfo =>
     ({ address, family: 'IPv4', internal: false, ...more }) as NetworkInterfaceInfo;
   const interfaces = {
@@ -42,13 +42,13 @@ describe('the address of a machine', () => {
   };
   const head = 'Iface\tDestination\tGateway\n';
 
-  it('is that of the interface with the default route', () => {
+  it('uses the interface with the default route', () => {
     const routes = `${head}docker0\t000011AC\t00000000\neth1\t00000000\t0100000A\n`;
 
     expect(localAddress(routes, interfaces)).toBe('10.0.0.5');
   });
 
-  it('is any that reaches others where there is no such route', () => {
+  it('falls back to any external address without a default route', () => {
     expect(localAddress(head, interfaces)).toBe('172.17.0.1');
     expect(localAddress(head, { lo: interfaces.lo })).toBe('');
   });

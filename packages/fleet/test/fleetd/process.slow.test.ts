@@ -48,7 +48,7 @@ function start(): void {
   child.stdout?.setEncoding('utf8').on('data', (text: string) => (stdout += text));
 }
 
-it('answers fleetctl at the places of its settings', async () => {
+it('serves the API and metrics on the configured socket', async () => {
   const socket = join(folder, 'fleet.sock');
   appendFileSync(join(folder, 'fleet.conf'), `listen=unix://${socket}\n`);
   start();
@@ -68,7 +68,7 @@ it('answers fleetctl at the places of its settings', async () => {
   expect(existsSync(socket)).toBe(false);
 });
 
-it('announces its machine, reads its settings again, tells what it knows, and leaves', async () => {
+it('registers its machine, reloads on SIGHUP, dumps its state on SIGUSR1 and deregisters on SIGTERM', async () => {
   const registry = new Registry({ etcd: client(), logger: silentLogger });
   const machine = async (): Promise<Machine | undefined> =>
     (await registry.assignments()).machines.get('m1');

@@ -14,9 +14,9 @@ import { newFolder } from '../support/folder.js';
 
 /** A server that inherits its socket, as if systemd had started it. */
 const heir = `
-  import { inheritedPlaces, serve } from '${import.meta.dirname}/../../dist/fleetd/sockets.js';
+  import { inheritedSockets, serve } from '${import.meta.dirname}/../../dist/fleetd/sockets.js';
   const environment = { LISTEN_FDS: '1', LISTEN_PID: String(process.pid) };
-  await serve((_, response) => response.end('fleet'), inheritedPlaces(environment, process.pid));
+  await serve((_, response) => response.end('fleet'), inheritedSockets(environment, process.pid));
   console.log('ready');
 `;
 
@@ -26,7 +26,7 @@ async function start(...places: readonly Place[]): Promise<readonly Server[]> {
   return started;
 }
 
-describe('a place', () => {
+describe('listen addresses', () => {
   it.each([
     ['unix:///run/fleet.sock', { path: '/run/fleet.sock' }],
     ['http://[::1]:80', { host: '::1', port: 80 }],
@@ -34,11 +34,11 @@ describe('a place', () => {
     ['unix://run/fleet.sock', undefined],
     ['127.0.0.1:49153', undefined],
     ['http://127.0.0.1:70000', undefined],
-  ])('is read from %s', (text, place) => {
+  ])('parses %s', (text, place) => {
     expect(readPlace(text)).toEqual(place);
   });
 
-  it('is inherited from systemd, if it is for this process', () => {
+  it('inherits sockets from systemd only if they are meant for this process', () => {
     const environment = { LISTEN_FDS: '2', LISTEN_PID: '7' };
 
     expect(inheritedPlaces(environment, 7)).toEqual([{ fd: 3 }, { fd: 4 }]);
@@ -47,8 +47,8 @@ describe('a place', () => {
   });
 });
 
-describe('fleetd answers', () => {
-  it('on a path that all may use, and on a port', async () => {
+describe('serve', () => {
+  it('listens on a world-accessible Unix socket and on a TCP port', async () => {
     const path = join(newFolder(), 'new', 'fleet.sock');
 
     const [, onPort] = await start({ path }, { host: '127.0.0.1', port: 0 });
@@ -59,7 +59,7 @@ describe('fleetd answers', () => {
     expect(statSync(path).mode & 0o777).toBe(0o777);
   });
 
-  it('on a socket that it inherits', async () => {
+  it('listens on an inherited socket', async () => {
     const open = createServer();
     await new Promise<void>((resolve) => open.listen(0, '127.0.0.1', resolve));
     const { port } = open.address() as AddressInfo;
@@ -78,7 +78,7 @@ describe('fleetd answers', () => {
     expect((await ask(`http://127.0.0.1:${port}`)).body).toBe('fleet');
   });
 
-  it('not where another program does', async () => {
+  it('rejects a path on which another program is listening', async () => {
     const path = join(newFolder(), 'fleet.sock');
     await start({ path });
 

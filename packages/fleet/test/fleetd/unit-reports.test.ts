@@ -55,9 +55,9 @@ async function fromAfar(): Promise<MachineReports> {
 }
 
 it.each([
-  ['on its own machine', () => reportsOf('m1')],
-  ['from another one', fromAfar],
-])('status and log of a unit are told %s', async (_, connect) => {
+  ['on the same machine', () => reportsOf('m1')],
+  ['from another machine', fromAfar],
+])("returns a unit's status and log %s", async (_, connect) => {
   const reports = await connect();
 
   expect(await reports.status(here, signal)).toBe(
@@ -69,7 +69,7 @@ it.each([
   );
 });
 
-it('a log that is followed ends on both machines when nobody reads it any more', async () => {
+it('ends a followed log on both machines when the reader aborts', async () => {
   const reports = await fromAfar();
   const reading = new AbortController();
   const log = await reports.log(here, { lines: 1, follow: true, signal: reading.signal });
@@ -82,7 +82,7 @@ it('a log that is followed ends on both machines when nobody reads it any more',
   await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), { timeout: 10_000 });
 });
 
-it('a machine that gives no reports has none', async () => {
+it('returns undefined for a machine that serves no reports', async () => {
   const reports = reportsOf('m2', await freePort());
 
   expect(await reports.status(here, signal)).toBeUndefined();

@@ -40,7 +40,7 @@ it.each([
   'Core-01.example.com',
   'api.example.org:49153',
   'n1.corral:49153',
-])('programs may change units by %s', async (host) => {
+])('accepts a PUT from a program with Host %s', async (host) => {
   const { url, handled } = await start();
 
   expect((await ask(url, { method: 'PUT', headers: { host } })).body).toBe('fleet');
@@ -59,7 +59,7 @@ it.each([
     'cross-origin requests are not allowed',
   ],
   [{ host: '127.0.0.1', origin: 'null' }, 'cross-origin requests are not allowed'],
-])('a page may neither read nor change them: %j', async (headers, why) => {
+])('rejects reads and writes from a web page: %j', async (headers, why) => {
   const { url, handled } = await start();
 
   for (const method of ['GET', 'PUT', 'DELETE']) {
@@ -71,7 +71,7 @@ it.each([
   expect(handled).toEqual([]);
 });
 
-it('fleetd guards its ports, and not its path, where clients name any host', async () => {
+it('guards TCP ports but not the Unix socket, where clients may send any Host', async () => {
   const path = join(newFolder(), 'fleet.sock');
   const places = [{ path }, { host: '127.0.0.1', port: 0 }];
   const servers = await serve((_, response) => response.end('fleet'), places);

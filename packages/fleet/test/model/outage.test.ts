@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { isLong, noteAnswers } from '../../src/model/outage.js';
 import type { MemberAnswer } from '../../src/model/outage.js';
 
-describe('answers of members', () => {
+describe('outage detection', () => {
   it.each<readonly [boolean, readonly MemberAnswer[]]>([
     [false, []],
     [true, ['refused']],
@@ -15,11 +15,11 @@ describe('answers of members', () => {
     // Two of four members are not a quorum.
     [true, ['refused', 'refused', 'silent', 'silent']],
     [false, ['refused', 'refused', 'silent', 'silent', 'silent']],
-  ])('prove an outage: %s, if they are %j', (isProof, answers) => {
+  ])('concludes that an outage is %s for the probe results %j', (isProof, answers) => {
     expect(noteAnswers(undefined, answers, 5) !== undefined).toBe(isProof);
   });
 
-  it('prove it from the first to the last that do so in a row', () => {
+  it('spans the first to the last consecutive proof', () => {
     const first = noteAnswers(undefined, ['refused'], 5);
     const second = noteAnswers(first, ['refused'], 9);
     const broken = noteAnswers(second, ['silent'], 12);
@@ -29,6 +29,6 @@ describe('answers of members', () => {
   });
 });
 
-it('engines wait after an outage of half a time to live', () => {
+it('counts an outage as long from half a TTL on', () => {
   expect([isLong(14_999, 30_000), isLong(15_000, 30_000)]).toEqual([false, true]);
 });

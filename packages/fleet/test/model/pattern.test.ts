@@ -19,23 +19,23 @@ describe('parsePattern', () => {
     [String.raw`a\\x2db.service`, String.raw`a\x2db.service`, true],
     [String.raw`a[\]\-].service`, 'a].service', true],
     ['a[z-a].service', 'am.service', false],
-  ])('%s and %s: %s', (pattern, name, isMatch) => {
+  ])('matches %s against %s: %s', (pattern, name, isMatch) => {
     expect(parsePattern(pattern)?.matches(name)).toBe(isMatch);
   });
 
   it.each(['web@[.service', 'web@[].service', 'web@[a-].service', 'web\\'])(
-    'finds %s malformed',
+    'rejects the malformed pattern %s',
     (pattern) => {
       expect(parsePattern(pattern)).toBeUndefined();
     },
   );
 
-  it('knows what every match begins with', () => {
+  it('extracts the literal prefix', () => {
     expect(parsePattern('web@*.service')).toMatchObject({ prefix: 'web@', isLiteral: false });
     expect(parsePattern('web.service')).toMatchObject({ prefix: 'web.service', isLiteral: true });
   });
 
-  it('needs no exponential time', () => {
+  it('does not take exponential time', () => {
     const pattern = parsePattern(`${'*a'.repeat(100)}b`);
 
     expect(pattern?.matches('a'.repeat(250))).toBe(false);

@@ -13,7 +13,7 @@ const texts = (patterns: Requirements['conflicts']): readonly string[] =>
   patterns.map(({ text }) => text);
 
 describe('readRequirements', () => {
-  it('expands specifiers of the name', () => {
+  it("expands the specifiers of the unit's name", () => {
     const found = read(
       'web@1.service',
       'MachineOf=%p-data@%i.service',
@@ -28,7 +28,7 @@ describe('readRequirements', () => {
     expect(found.mistakes).toEqual([]);
   });
 
-  it('leaves the instance open in a template', () => {
+  it('leaves the instance specifier unexpanded in a template', () => {
     const found = read('web@.service', 'MachineOf=data@%i.service', 'MachineMetadata=role=%i');
 
     expect(found.peers).toEqual(['data@%i.service']);
@@ -36,7 +36,7 @@ describe('readRequirements', () => {
     expect(found.mistakes).toEqual([]);
   });
 
-  it('collects the values of a key of metadata, however they are written', () => {
+  it('collects the values of each metadata key from all syntaxes', () => {
     const found = read(
       'web.service',
       'MachineMetadata="region=eu"  "disk=ssd"',
@@ -53,7 +53,7 @@ describe('readRequirements', () => {
     );
   });
 
-  it('splits names at blanks, and reads old spellings first', () => {
+  it('splits names at spaces, and reads the old option names first', () => {
     const found = read(
       'web.service',
       'MachineOf=a.service b.service',
@@ -66,7 +66,7 @@ describe('readRequirements', () => {
     expect(texts(found.conflicts)).toEqual(['z.service', 'x.service', 'y*.service']);
   });
 
-  it('takes the first machine and the last word on Global', () => {
+  it('takes the first MachineID= and the last Global=', () => {
     const found = read(
       'web.service',
       'X-ConditionMachineID=c',
@@ -90,13 +90,13 @@ describe('readRequirements', () => {
     ['MachineOf=web', 'has an invalid unit name: "web": unit name must contain "."'],
     ['Conflicts=web@[.service', 'has a malformed pattern: "web@[.service"'],
     ['Global=maybe', 'must be true or false, but is "maybe"'],
-  ])('names the mistake in %s', (line, mistake) => {
+  ])('reports the mistake in %s', (line, mistake) => {
     expect(read('a.service', line).mistakes).toEqual([expect.stringContaining(mistake)]);
   });
 });
 
 describe('unknownRequirements', () => {
-  it('names each option that fleet does not know once', () => {
+  it('lists each unknown option once', () => {
     const found = unknownRequirements(options('Foo=1', 'Foo=2', 'Global=true', 'Bar=3'));
 
     expect(found).toEqual(['Foo', 'Bar']);

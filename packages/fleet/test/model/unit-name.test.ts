@@ -13,7 +13,7 @@ describe('unitNameProblem', () => {
     ['a\nb.service', "invalid character '\\n' in unit name"],
     ['über.service', "invalid character 'ü' in unit name"],
     ['@1.service', 'unit name cannot start in "@"'],
-  ])('says of %j what fleet says', (name, problem) => {
+  ])("rejects %j with fleet's message", (name, problem) => {
     expect(unitNameProblem(name)).toBe(problem);
   });
 
@@ -24,7 +24,7 @@ describe('unitNameProblem', () => {
     'web@1@2.timer',
     String.raw`srv-a\x2db.mount`,
     `${'a'.repeat(248)}.service`,
-  ])('has nothing against %s', (name) => {
+  ])('accepts %s', (name) => {
     expect(unitNameProblem(name)).toBeUndefined();
   });
 });
@@ -40,7 +40,7 @@ describe('splitUnitName', () => {
     });
   });
 
-  it('tells templates, instances and other units apart', () => {
+  it('distinguishes templates, instances and other units', () => {
     const names = ['web@.service', 'web@1.service', 'web.service'];
 
     expect(names.map(isTemplate)).toEqual([true, false, false]);

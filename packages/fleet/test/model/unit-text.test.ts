@@ -21,11 +21,11 @@ describe('unitFile', () => {
         'Conflicts=w@*.service\n',
       'ea25434a4809770dd0d58e6c7d0a1ca5e8559727',
     ],
-  ])('hashes a normal form as fleet does: %j', (text, hash) => {
+  ])('hashes normalized text as fleet does: %j', (text, hash) => {
     expect(unitFile(parseUnitText(text))).toMatchObject({ text, hash });
   });
 
-  it('merges sections that occur twice, and drops comments and blanks', () => {
+  it('merges repeated sections, and drops comments and extra whitespace', () => {
     const text = [
       'text before the first section',
       '# comment that goes on \\',
@@ -45,7 +45,7 @@ describe('unitFile', () => {
     );
   });
 
-  it('keeps continued lines as they stand', () => {
+  it('keeps continued lines verbatim', () => {
     const text =
       '[Service]\nExecStart=/bin/sh -c "\\\n    # no comment here; \\\n  b"\nType=simple\n';
 
@@ -59,7 +59,7 @@ describe('unitFile', () => {
     expect(normal(text)).toBe(text);
   });
 
-  it('gives the same form for the same form', () => {
+  it('leaves normalized text unchanged', () => {
     const piece = fc.constantFrom(
       '[A]',
       '[B]\n',
@@ -99,7 +99,7 @@ describe('parseUnitText', () => {
     ['[Service\nA=b]\n', 1, 'unable to find end of section'],
     ['[Service]\n\nExecStart\n', 3, 'unexpected newline encountered while parsing option name'],
     [`[Service]\nA=${'b'.repeat(2046)}\n`, 2, 'line too long (max 2048 bytes)'],
-  ])('refuses %j', (text, line, message) => {
+  ])('rejects %j', (text, line, message) => {
     expect(() => parseUnitText(text)).toThrow(
       expect.objectContaining({
         code: 'E_UNIT_TEXT',
@@ -109,11 +109,11 @@ describe('parseUnitText', () => {
     );
   });
 
-  it('takes the longest line that fleet takes', () => {
+  it('accepts the longest line that fleet accepts', () => {
     expect(parseUnitText(`[Service]\nA=${'b'.repeat(2045)}\n`)).toHaveLength(1);
   });
 
-  it('finds no options in a text without a section', () => {
+  it('returns no options for a text without a section', () => {
     expect(parseUnitText('ExecStart=/bin/true\n')).toEqual([]);
   });
 });

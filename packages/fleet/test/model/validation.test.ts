@@ -22,11 +22,11 @@ describe('unitProblem', () => {
       'unresolvable requirements: peer "b.service" matches replace "b*"',
     ],
     [['MachineMetadata=region'], '[X-Fleet] MachineMetadata= must be KEY=VALUE, but is "region"'],
-  ])('refuses %j', (lines, message) => {
+  ])('rejects %j', (lines, message) => {
     expect(problem('a.service', ...lines)).toBe(message);
   });
 
-  it('judges an instance by its own name', () => {
+  it('validates an instance with its own name expanded', () => {
     const lines = ['MachineOf=b@%i.service', 'Conflicts=b@2.service'];
 
     expect(problem('a@.service', ...lines)).toBeUndefined();
@@ -34,7 +34,7 @@ describe('unitProblem', () => {
     expect(problem('a@2.service', ...lines)).toContain('peer "b@2.service"');
   });
 
-  it('lets harmless pairs pass, also the one that fleet refuses', () => {
+  it('accepts harmless combinations, including one that fleet rejects', () => {
     expect(problem('a.service', 'MachineID=a', 'Conflicts=b.service')).toBeUndefined();
     expect(problem('a.service', 'Global=true', 'Conflicts=b.service')).toBeUndefined();
     expect(problem('a.service', 'Global=true', 'MachineMetadata=a=b')).toBeUndefined();
@@ -51,11 +51,11 @@ describe('unitProblem', () => {
     [service('ExecStart', '/bin/a\nExecStartPre=/bin/b'), 'not allowed at that position'],
     [service('#ExecStart', '/bin/a'), 'not allowed at that position'],
     [service('ExecStart', '/bin/a\nb'), 'unexpected newline'],
-  ])('refuses options that would come back as others: %j', (options, message) => {
+  ])('rejects options that would not survive a round trip: %j', (options, message) => {
     expect(unitProblem('a.service', options)).toContain(message);
   });
 
-  it('lets blanks around a value pass, and continued lines', () => {
+  it('accepts whitespace around a value, and continued lines', () => {
     expect(unitProblem('a.service', service('ExecStart', ' /bin/a \\\n  b '))).toBeUndefined();
   });
 });

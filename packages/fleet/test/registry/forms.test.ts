@@ -35,8 +35,8 @@ const state: UnitState = {
   hash: '86943ac9f3754cb90f8dd38bf6da7b0cad074592',
 };
 
-describe('forms of the registry', () => {
-  it('are those of fleet, byte for byte', () => {
+describe('registry encoding', () => {
+  it("matches fleet's byte for byte", () => {
     expect(machineForm(machine)).toBe(
       String.raw`{"ID":"abc","PublicIP":"10.0.0.3","Metadata":{"10":"\u003cc\u003e",` +
         String.raw`"9":"a\u0026b","region":"eu"},"Capabilities":{"DISABLE_ENGINE":false,` +
@@ -57,7 +57,7 @@ describe('forms of the registry', () => {
     expect(leaseForm({ machineId: 'abc', version: 1 })).toBe('{"MachineID":"abc","Version":1}');
   });
 
-  it('come back as they were', () => {
+  it('round-trips values', () => {
     const text = String.raw`a \b \\b "<&>"` + '\n\t\b\f\u2028';
 
     expect(readMachine(machineForm(machine))).toEqual(machine);
@@ -66,7 +66,7 @@ describe('forms of the registry', () => {
     expect(readText(textForm(text))).toBe(text);
   });
 
-  it('may lack fields and have others', () => {
+  it('tolerates missing and unknown fields', () => {
     expect(readMachine('{"ID":"abc","Metadata":null,"TotalResources":{}}')).toEqual({
       ...machine,
       publicIp: '',
@@ -84,7 +84,7 @@ describe('forms of the registry', () => {
   });
 
   it.each(['', 'no JSON', '[]', 'null', '"text"', '{"UnitHash":"8694"}', '{"UnitHash":[1,2]}'])(
-    'are not found in %j',
+    'decodes %j as undefined',
     (text) => {
       const found = [readMachine(text), readJobHash(text), readText(text)];
 

@@ -20,8 +20,8 @@ beforeEach(() => {
   ({ registry, prefix } = cluster);
 });
 
-describe('the layout', () => {
-  it('is that of fleet', async () => {
+describe("the registry's key layout", () => {
+  it('writes the same keys as fleet', async () => {
     await cluster.addMachine('m1');
     await cluster.run('web@1.service', 'm1', text);
     await registry.setMachineMetadata('m1', 'disk', 'ssd');
@@ -42,7 +42,7 @@ describe('the layout', () => {
     });
   });
 
-  it('is read from fleet', async () => {
+  it('reads the keys that fleet writes', async () => {
     const { keys } = client();
     const job = `${prefix}job/a.service`;
     await keys.set(`${prefix}unit/${hash}`, '{"Raw":"[Service]\\nExecStart=/bin/true\\n"}');
@@ -66,8 +66,8 @@ describe('the layout', () => {
   });
 });
 
-describe('a snapshot', () => {
-  it('of an empty registry is empty', async () => {
+describe('Registry.snapshot', () => {
+  it('is empty for an empty registry', async () => {
     const found = await registry.snapshot();
 
     expect([found.jobs.size, found.machines.size, found.states.size]).toEqual([0, 0, 0]);
@@ -75,7 +75,7 @@ describe('a snapshot', () => {
     expect(found.index).toBeGreaterThan(0);
   });
 
-  it('is sorted', async () => {
+  it('sorts units, machines and states', async () => {
     for (const name of ['c.service', 'a.service', 'b.service']) {
       await cluster.submit(name);
     }
@@ -91,7 +91,7 @@ describe('a snapshot', () => {
     expect([...(states.get('a.service')?.keys() ?? [])]).toEqual(['m1', 'm2']);
   });
 
-  it('reads many texts, and each once', async () => {
+  it('reads many unit texts, and caches them', async () => {
     const names = Array.from({ length: 12 }, (_, i) => `u${i}.service`);
     for (const name of names) {
       await cluster.submit(name, 'inactive', `[Unit]\nDescription=${name}\n`);
@@ -107,7 +107,7 @@ describe('a snapshot', () => {
     expect(jobs.size).toBe(12);
   });
 
-  it('merges what users set for a machine with what it says of itself', async () => {
+  it("merges user-set metadata with the machine's own", async () => {
     await cluster.agent('m1').announce(machineOf('m1', { a: '1', b: '2' }));
     await registry.setMachineMetadata('m1', 'b', '3');
     await registry.setMachineMetadata('m1', 'c', '4');
@@ -120,7 +120,7 @@ describe('a snapshot', () => {
     expect(Object.fromEntries(machines.get('m1')!.metadata)).toEqual({ b: '3', c: '4' });
   });
 
-  it('leaves out what it cannot read, and says so once', async () => {
+  it('skips invalid values, and logs each once', async () => {
     const { keys } = client();
     await cluster.submit('good.service');
     await keys.set(`${prefix}job/broken.service/object`, 'no JSON');
@@ -139,8 +139,8 @@ describe('a snapshot', () => {
   });
 });
 
-describe('users', () => {
-  it('change units', async () => {
+describe('changing units', () => {
+  it('replaces, launches and destroys a unit', async () => {
     await cluster.submit('a.service');
 
     await cluster.submit('a.service', 'loaded', text);
@@ -152,7 +152,7 @@ describe('users', () => {
     expect((await registry.snapshot()).jobs.size).toBe(0);
   });
 
-  it('start units again', async () => {
+  it('gives each start request a higher generation', async () => {
     await cluster.submit('a.service', 'launched');
     const first = await registry.startUnit('a.service', 'start');
     const second = await registry.startUnit('a.service', 'restart');
@@ -163,7 +163,7 @@ describe('users', () => {
     expect(job?.startRequest).toEqual({ generation: second, command: 'restart' });
   });
 
-  it('cannot change a unit that is not there, and leave no trace of it', async () => {
+  it('does not change a missing unit or create keys for it', async () => {
     expect(await registry.setTargetState('a.service', 'loaded')).toBe(false);
     expect(await registry.startUnit('a.service', 'start')).toBeUndefined();
     expect(await registry.destroyUnit('a.service')).toBe(false);
@@ -171,7 +171,7 @@ describe('users', () => {
   });
 
   it.each(['', '.', '..', 'a.service/target', '../machines'])(
-    'destroy nothing with the name %j, which leads elsewhere',
+    'changes nothing for the name %j, which would address another key',
     async (name) => {
       await cluster.submit('a.service');
       await cluster.place('a.service', 'm1');
@@ -185,7 +185,7 @@ describe('users', () => {
     },
   );
 
-  it('can destroy a unit that nobody can read', async () => {
+  it('destroys a unit whose record is invalid', async () => {
     await client().keys.set(`${prefix}job/a.service/object`, 'no JSON');
 
     expect(await registry.destroyUnit('a.service')).toBe(true);
@@ -195,7 +195,7 @@ describe('users', () => {
     ['a', [], 'inactive', 'unit name must contain "."'],
     ['a.service', ['Global=true', 'MachineID=a'], 'inactive', 'cannot be used with Global'],
     ['a@.service', [], 'launched', 'cannot activate template "a@.service"'],
-  ] as const)('cannot store %s with %j as %s', async (name, lines, targetState, message) => {
+  ] as const)('rejects storing %s with %j as %s', async (name, lines, targetState, message) => {
     const all = `${text}[X-Fleet]\n${lines.join('\n')}`;
 
     await expect(cluster.submit(name, targetState, all)).rejects.toMatchObject({
@@ -205,8 +205,8 @@ describe('users', () => {
   });
 });
 
-describe('an agent', () => {
-  it('takes over what its predecessor has left, and not the place of another machine', async () => {
+describe('Presence', () => {
+  it("replaces its predecessor's entry, but not that of another machine", async () => {
     const machine = machineOf('m1');
     await cluster.agent('m1').announce(machine);
 
@@ -215,7 +215,7 @@ describe('an agent', () => {
     expect((await registry.snapshot()).machines.get('m1')?.version).toBe('v0.9.0');
   });
 
-  it('keeps its keys alive without waking anybody who watches', async () => {
+  it('refreshes its keys without waking watchers', async () => {
     const agent = cluster.agent('m1');
     const state = {
       unit: 'a.service',
@@ -243,7 +243,7 @@ describe('an agent', () => {
     expect(value?.node.key).toBe(`${prefix}job/a.service/target-state`);
   });
 
-  it('never empties a key of a store that knows no refresh', async () => {
+  it('never empties a key on a store without refresh support', async () => {
     const written: (string | undefined)[] = [];
     const old = {
       set: (key: string, value: string | undefined, options: SetOptions) => {
@@ -259,7 +259,7 @@ describe('an agent', () => {
     expect(new Set(written)).toEqual(new Set(['m1']));
   });
 
-  it('writes a value again that another one has changed', async () => {
+  it('rewrites a value that another agent has changed', async () => {
     const [one, other] = [cluster.agent('m1'), cluster.agent('m2')];
     await one.setLaunched('a.service');
     await other.setLaunched('a.service');
@@ -270,7 +270,7 @@ describe('an agent', () => {
     expect(node).toMatchObject({ value: 'm1', ttl: 3_600 });
   });
 
-  it('removes its own states only', async () => {
+  it('removes only its own states', async () => {
     const [one, other] = [cluster.agent('m1'), cluster.agent('m2')];
     for (const id of ['m1', 'm2']) await cluster.report('a.service', id);
     await other.setLaunched('a.service');
@@ -287,8 +287,8 @@ describe('an agent', () => {
   });
 });
 
-describe('an engine', () => {
-  it('places a unit that has no machine, and removes it from the machine that it has', async () => {
+describe('Placements', () => {
+  it('places only an unplaced unit, and removes it only from its current machine', async () => {
     expect(await cluster.place('a.service', 'm1')).toBe(true);
     expect(await cluster.place('a.service', 'm2')).toBe(false);
     expect(await cluster.unplace('a.service', 'm2')).toBe(false);

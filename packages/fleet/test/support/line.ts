@@ -31,7 +31,7 @@ export class Line {
 
   async #ask(key: string, request: () => Promise<unknown>): Promise<unknown> {
     if (this.isCut || this.cutKeys?.test(key) === true)
-      throw new ClientError('E_NO_ENDPOINT', 'the line is cut');
+      throw new ClientError('E_NO_ENDPOINT', 'the connection is cut');
     this.#underWay += 1;
     try {
       return await request();

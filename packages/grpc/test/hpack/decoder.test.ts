@@ -11,7 +11,7 @@ function decodeWith(decoder: HpackDecoder, hex: string): string[] {
   return decoder.decode(bytes, 0, bytes.length).map(({ name, value }) => `${name}: ${value}`);
 }
 
-describe('the requests of RFC 7541, C.3 and C.4', () => {
+describe('request examples of RFC 7541, C.3 and C.4', () => {
   const first = [':method: GET', ':scheme: http', ':path: /', ':authority: www.example.com'];
   const second = [...first, 'cache-control: no-cache'];
   const third = [
@@ -24,18 +24,18 @@ describe('the requests of RFC 7541, C.3 and C.4', () => {
 
   it.each([
     [
-      'plain',
+      'without Huffman coding',
       '8286 8441 0f77 7777 2e65 7861 6d70 6c65 2e63 6f6d',
       '8286 84be 5808 6e6f 2d63 6163 6865',
       '8287 85bf 400a 6375 7374 6f6d 2d6b 6579 0c63 7573 746f 6d2d 7661 6c75 65',
     ],
     [
-      'with the Huffman code',
+      'with Huffman coding',
       '8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff',
       '8286 84be 5886 a8eb 1064 9cbf',
       '8287 85bf 4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf',
     ],
-  ])('%s', (_how, one, two, three) => {
+  ])('decodes the requests %s', (_how, one, two, three) => {
     const decoder = new HpackDecoder(wide);
 
     expect(decodeWith(decoder, one)).toEqual(first);
@@ -44,7 +44,7 @@ describe('the requests of RFC 7541, C.3 and C.4', () => {
   });
 });
 
-it('a full table drops its oldest fields, as in RFC 7541, C.5', () => {
+it('evicts the oldest fields from a full table, as in RFC 7541, C.5', () => {
   const decoder = new HpackDecoder({ ...wide, tableBytesMax: 256 });
   decodeWith(
     decoder,
@@ -63,7 +63,7 @@ it('a full table drops its oldest fields, as in RFC 7541, C.5', () => {
   expect(() => decodeWith(decoder, 'c2')).toThrow('no header field has index 66');
 });
 
-it('the table changes only with blocks that say so', () => {
+it('counts a change only for a block that modifies the table', () => {
   const decoder = new HpackDecoder(wide);
   const before = decoder.changes;
 
@@ -74,20 +74,20 @@ it('the table changes only with blocks that say so', () => {
 });
 
 it.each([
-  ['an index that names nothing', '80', 'no header field has index 0'],
+  ['index 0', '80', 'no header field has index 0'],
   ['an index beyond the table', 'be', 'no header field has index 62'],
-  ['a number without end', 'ffffffffffffffff', 'a number too large'],
-  ['a number that is cut off', 'ff80', 'ends in a number'],
-  ['a text that is cut off', '0001', 'ends in a text'],
-  ['no text', '00', 'ends before a text'],
-  ['a wrong Huffman code', '0081ff', 'wrong Huffman code'],
+  ['an overlong integer', 'ffffffffffffffff', 'a number too large'],
+  ['a truncated integer', 'ff80', 'ends in a number'],
+  ['a truncated string', '0001', 'ends in a text'],
+  ['a missing string', '00', 'ends before a text'],
+  ['an invalid code', '0081ff', 'wrong Huffman code'],
   ['a table above the limit', '3fe21f', 'a header table too large'],
-  ['a table size behind a field', '8220', 'in the middle'],
-])('%s is refused', (_what, hex, message) => {
+  ['a table size update after a field', '8220', 'in the middle'],
+])('rejects %s', (_what, hex, message) => {
   expect(() => decodeWith(new HpackDecoder(wide), hex)).toThrow(message);
 });
 
-it('one byte for a large field, again and again, reaches the limit of the list', () => {
+it('rejects repeated references to a large field that exceed the list limit', () => {
   const decoder = new HpackDecoder({ ...wide, listBytesMax: 20_000 });
   const field = Buffer.concat([Buffer.from('400161', 'hex'), Buffer.from([0x7f, 0xa1, 0x1e])]);
   const block = Buffer.concat([field, Buffer.alloc(4_000, 'v'), Buffer.alloc(10, 0xbe)]);
@@ -97,7 +97,7 @@ it('one byte for a large field, again and again, reaches the limit of the list',
   );
 });
 
-it('any bytes give fields or an HpackError', () => {
+it('throws nothing but HpackError for arbitrary bytes', () => {
   const decoder = new HpackDecoder(wide);
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
@@ -110,7 +110,7 @@ it('any bytes give fields or an HpackError', () => {
   );
 });
 
-it('what the encoder writes is read back', () => {
+it('decodes what the encoder writes', () => {
   const text = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
     maxLength: 300,

@@ -13,20 +13,20 @@ it.each([
   ['25a849e95bb8e8b4bf', 'custom-value'],
   ['d07abe941054d444a8200595040b8166e082a62d1bff', 'Mon, 21 Oct 2013 20:13:21 GMT'],
   ['', ''],
-])('%s is %s, as in the RFC', (hex, text) => {
+])('decodes %s as %s, as in the RFC', (hex, text) => {
   expect(decode(hex)).toBe(text);
 });
 
 it.each([
   ['padding that is not all ones', 'a8eb10649cb0'],
   ['padding of a whole byte', 'a8eb10649cbfff'],
-  ['the code that ends a text', 'ffffffff'],
-  ['a code that is cut off', 'fffe'],
-])('%s is refused', (_what, hex) => {
+  ['the EOS symbol', 'ffffffff'],
+  ['a truncated code', 'fffe'],
+])('rejects %s', (_what, hex) => {
   expect(decode(hex)).toBeUndefined();
 });
 
-it('any bytes give a text or are refused', () => {
+it('returns a string of bounded length, or undefined, for arbitrary bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       const text = decodeHuffman(bytes, 0, bytes.length);

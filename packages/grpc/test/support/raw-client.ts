@@ -101,7 +101,8 @@ export class RawClient implements Disposable {
   }
 
   async #change(): Promise<void> {
-    if (this.socket.closed) throw new Error(`closed; came: ${this.seen().join(', ')}`);
+    if (this.socket.closed)
+      throw new Error(`connection closed; received: ${this.seen().join(', ')}`);
     await new Promise<void>((resolve) => this.#onChange.push(resolve));
   }
 

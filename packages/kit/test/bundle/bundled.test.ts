@@ -28,7 +28,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('starts nothing until it is told to', () => {
+test('does not run the program until run() is called', () => {
   const bundled = read();
   expect(ran()).toBeUndefined();
   bundled?.run();
@@ -42,7 +42,7 @@ function compiled(): Buffer {
   return encodeCompiled(made.source, made.script.createCachedData());
 }
 
-test('runs with what V8 compiled before', () => {
+test('runs the program from a valid code cache', () => {
   put('main.compiled', compiled());
   const bundled = read();
   expect(bundled?.script.cachedDataRejected).toBe(false);
@@ -50,7 +50,7 @@ test('runs with what V8 compiled before', () => {
   expect(ran()).toBe('/');
 });
 
-test('runs where another version of Node compiled it', () => {
+test('runs the program if V8 rejects the code cache', () => {
   put('main.compiled', encodeCompiled(Buffer.from(program), Buffer.from('of another version')));
   const bundled = read();
   expect(bundled?.script.cachedDataRejected).toBe(true);
@@ -59,16 +59,19 @@ test('runs where another version of Node compiled it', () => {
 });
 
 test.each([
-  ['that a crash left in part', (bytes: Buffer) => bytes.fill(0, 64)],
-  ['that is cut off', (bytes: Buffer) => bytes.subarray(0, 3)],
-  ['of another source', (bytes: Buffer) => encodeCompiled(Buffer.from('x'), bytes.subarray(8))],
-])('does without compiled code %s', (_, damaged) => {
+  ['that a crash left partly written', (bytes: Buffer) => bytes.fill(0, 64)],
+  ['that is truncated', (bytes: Buffer) => bytes.subarray(0, 3)],
+  [
+    'that belongs to different source code',
+    (bytes: Buffer) => encodeCompiled(Buffer.from('x'), bytes.subarray(8)),
+  ],
+])('ignores a code cache %s', (_, damaged) => {
   put('main.compiled', damaged(compiled()));
   // V8 received no cached data, so it had nothing to reject.
   expect(read()?.script.cachedDataRejected).toBeUndefined();
 });
 
-test('does without compiled code of another Node, which V8 may take and die of', () => {
+test('ignores a code cache from another Node version, which could crash V8', () => {
   const { version } = process;
   Object.defineProperty(process, 'version', { value: 'v20.0.0' });
   const bytes = compiled();
@@ -77,13 +80,13 @@ test('does without compiled code of another Node, which V8 may take and die of',
   expect(read()?.script.cachedDataRejected).toBeUndefined();
 });
 
-test('is strict, as modules are', () => {
+test('runs the bundle in strict mode, like an ES module', () => {
   put('main.cjs', asFunction('globalThis.bundledTest = (function () { return this; })();'));
   read()?.run();
   expect(ran()).toBeUndefined();
 });
 
-test('tells a module where it lay, and imports what only the run can name', async () => {
+test('gives a module its original location and supports dynamic imports', async () => {
   put('late.mjs', 'export default 7;');
   const lines = [
     "const { url, dirname } = metaOfBundled('../lib/a.js');",
@@ -99,7 +102,7 @@ test('tells a module where it lay, and imports what only the run can name', asyn
   expect(await late).toMatchObject({ default: 7 });
 });
 
-test('is left alone where stack traces tell the lines of sources', () => {
+test('does not run the bundle when source maps are enabled', () => {
   const url = pathToFileURL(`${folder}/`);
   const before = process.sourceMapsEnabled;
   onTestFinished(() => process.setSourceMapsEnabled(before));
@@ -112,12 +115,12 @@ test('is left alone where stack traces tell the lines of sources', () => {
   expect(ran()).toBe('/');
 });
 
-test('is not taken when something was compiled since', () => {
+test('ignores a bundle that is older than one of its inputs', () => {
   put('compiled', '', 1_001);
   expect(read()).toBeUndefined();
 });
 
-test('is not taken when it is not whole', () => {
+test('ignores a bundle whose inputs.json is missing', () => {
   rmSync(join(folder, 'inputs.json'));
   expect(read()).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { CodedError, errorMessage, systemErrorCode } from '../../src/errors/erro
 
 class FileError extends CodedError<'E_FILE_GONE'> {}
 
-it('a coded error carries its code, facts, cause and the name of its class', () => {
+it('gives a coded error its code, details, cause and class name', () => {
   const cause = new Error('ENOENT');
 
   const error = new FileError('E_FILE_GONE', 'no file', { cause, details: { path: '/a' } });
@@ -14,11 +14,11 @@ it('a coded error carries its code, facts, cause and the name of its class', () 
   expect(error).toBeInstanceOf(Error);
 });
 
-it('an error without a cause does not claim to have one', () => {
+it('omits the cause property when no cause is given', () => {
   expect(Object.hasOwn(new FileError('E_FILE_GONE', 'x'), 'cause')).toBe(false);
 });
 
-it('gives the code of system errors only when it is a text', () => {
+it('returns the code of a system error only if it is a string', () => {
   const refused = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
   const odd = Object.assign(new Error('x'), { code: 7 });
 
@@ -27,7 +27,7 @@ it('gives the code of system errors only when it is a text', () => {
   expect(codes).toEqual(['ECONNREFUSED', undefined, undefined, undefined, undefined]);
 });
 
-it('says why a dial failed that tried several addresses of a name', () => {
+it('lists the inner errors of a dial that failed on several addresses', () => {
   const parts = [
     new Error('connect ECONNREFUSED ::1:1'),
     new Error('connect ECONNREFUSED 127.0.0.1:1'),
@@ -38,7 +38,7 @@ it('says why a dial failed that tried several addresses of a name', () => {
   expect(message).toBe('connect ECONNREFUSED ::1:1, connect ECONNREFUSED 127.0.0.1:1');
 });
 
-it('never says nothing, whatever was thrown', () => {
+it('returns a non-empty message for any thrown value', () => {
   const said = [new TypeError(), new Error('why'), 'text', 7, undefined].map(errorMessage);
 
   expect(said).toEqual(['TypeError', 'why', 'text', '7', 'undefined']);

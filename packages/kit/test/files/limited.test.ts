@@ -22,28 +22,28 @@ describe.each([
 ])('%s', (_, read) => {
   const content = '0123456789'.repeat(20_480);
 
-  it('reads a file of exactly the limit, and an empty one', async () => {
+  it('reads a file of exactly the limit, and an empty file', async () => {
     expect(String(await read(fileWith(content), content.length))).toBe(content);
     expect(String(await read(fileWith(''), 1))).toBe('');
   });
 
-  it('refuses one byte more, and states the limit', async () => {
+  it('rejects a file one byte over the limit, and states the limit', async () => {
     await expect(read(fileWith(`${content}!`), content.length)).rejects.toMatchObject({
       code: 'E_TOO_LARGE',
       message: 'larger than the limit of 200 KiB',
     });
   });
 
-  it('refuses a device that has no end', async () => {
+  it('rejects an endless device', async () => {
     await expect(read('/dev/zero', 1024)).rejects.toMatchObject({ code: 'E_TOO_LARGE' });
   });
 
-  it("passes the system's error on", async () => {
+  it('propagates system errors', async () => {
     await expect(read(tmpdir(), 1024)).rejects.toMatchObject({ code: 'EISDIR' });
   });
 });
 
-it('reads the limit and one byte from a descriptor, and leaves it open', () => {
+it('reads only one byte past the limit from a descriptor, and leaves it open', () => {
   const descriptor = openSync(fileWith('0123456789'), 'r');
   onTestFinished(() => closeSync(descriptor));
 
@@ -51,7 +51,7 @@ it('reads the limit and one byte from a descriptor, and leaves it open', () => {
   expect(readFileSync(descriptor, 'utf8')).toBe('56789');
 });
 
-it('counts the bytes of text, and destroys a stream that passes the limit', async () => {
+it('counts strings in bytes, and destroys a stream that exceeds the limit', async () => {
   const stream = Readable.from(['ää', 'never read']);
 
   await expect(collectLimited(stream, 3)).rejects.toMatchObject({ code: 'E_TOO_LARGE' });

@@ -29,7 +29,7 @@ describe('parseGoFlags', () => {
     [['-', '-v'], {}, ['-', '-v']],
     [['', '-v'], {}, ['', '-v']],
     [[], {}, []],
-  ])('reads %j', (words, values, rest) => {
+  ])('parses %j', (words, values, rest) => {
     expect(parsed(...words)).toEqual({ values, rest });
   });
 
@@ -42,11 +42,11 @@ describe('parseGoFlags', () => {
     [['--=x'], 'bad flag syntax: --=x'],
     [['-h'], 'help requested'],
     [['--help'], 'help requested'],
-  ])('refuses %j', (words, message) => {
+  ])('rejects %j', (words, message) => {
     expect(parsed(...words)).toBe(message);
   });
 
-  it('joins the values of a flag that repeats', () => {
+  it('joins the values of a repeatable flag with commas', () => {
     const result = parseGoFlags(
       ['-url=a,b', '--url', 'c'],
       new Map([['url', { boolean: false, repeats: true }]]),
@@ -55,7 +55,7 @@ describe('parseGoFlags', () => {
     expect(result.ok && result.flags.values.get('url')).toBe('a,b,c');
   });
 
-  it('a declared h is a flag like any other', () => {
+  it('treats -h as an ordinary flag if it is declared', () => {
     const result = parseGoFlags(['-h', 'x'], new Map([['h', { boolean: false }]]));
 
     expect(result.ok && result.flags.values.get('h')).toBe('x');
@@ -66,10 +66,10 @@ it.each([
   ['1 t T TRUE true True', true],
   ['0 f F FALSE false False', false],
   ['yes no on tRUE 2 -1 truefalse', undefined],
-])('reads %s as %j, as strconv.ParseBool does', (words, value) => {
+])('parses %s as %j, like strconv.ParseBool', (words, value) => {
   expect(words.split(' ').map(parseGoBoolean)).toEqual(words.split(' ').map(() => value));
 });
 
-it('no text at all is no boolean', () => {
+it('does not parse the empty string as a boolean', () => {
   expect(parseGoBoolean('')).toBeUndefined();
 });

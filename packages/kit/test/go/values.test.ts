@@ -10,7 +10,7 @@ it.each([
   ['0', 0],
   ['5', undefined],
   ['s', undefined],
-])('the duration %s has %s ms', (text, ms) => {
+])('parses the duration %s as %s ms', (text, ms) => {
   expect(parseGoDuration(text)).toBe(ms);
 });
 
@@ -22,6 +22,6 @@ it.each([
   [110_750, '1m50.75s'],
   [3_600_000, '1h0m0s'],
   [7_203_000, '2h0m3s'],
-])('a duration of %d ms is written %s', (milliseconds, written) => {
+])('formats %d ms as %s', (milliseconds, written) => {
   expect(goDuration(milliseconds)).toBe(written);
 });

@@ -18,8 +18,8 @@ function startChild(
   body: string,
   environment: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  const program = `import { joinOwner } from ${library};
-    const owner = joinOwner(process.env, () => process.exit(7));
+  const program = `import { connectToOwner } from ${library};
+    const owner = connectToOwner(process.env, () => process.exit(7));
     const alive = setInterval(() => {}, 1_000);
     ${body}`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
@@ -35,7 +35,7 @@ async function firstText(stream: Readable): Promise<string> {
   return chunk.toString('utf8');
 }
 
-it('reports READY=1 once, however often it is told', async () => {
+it('reports READY=1 only once when ready() is called twice', async () => {
   const child = startChild(`owner.ready(); owner.ready(); console.log('told');`);
   const pipe = child.stdio[3] as Duplex;
   let received = '';
@@ -50,8 +50,8 @@ it('reports READY=1 once, however often it is told', async () => {
 
 it.each([
   ['', 'owner.ready();'],
-  [', also when it had nothing reported yet', ''],
-])('ends when the owner closes its end%s', async (_, before) => {
+  [', even before it has reported readiness', ''],
+])('exits when the owner closes the pipe%s', async (_, before) => {
   const child = startChild(`${before} console.log('up');`);
   await firstText(child.stdout!);
 
@@ -61,7 +61,7 @@ it.each([
   expect(code).toBe(7);
 });
 
-it('lets go of the pipe so that the process can end by itself, and may be told ready after', async () => {
+it('lets the process exit after close(), and tolerates a later ready()', async () => {
   const child = startChild('owner.close(); owner.ready(); clearInterval(alive);');
 
   const [code] = (await once(child, 'exit')) as [number];
@@ -69,7 +69,7 @@ it('lets go of the pipe so that the process can end by itself, and may be told r
   expect(code).toBe(0);
 });
 
-it('without an owner nothing is held', () => {
+it('does nothing when there is no owner', () => {
   const owner = joinOwner({}, () => expect.unreachable());
 
   expect(() => {
@@ -78,13 +78,13 @@ it('without an owner nothing is held', () => {
   }).not.toThrow();
 });
 
-it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('takes %j for no pipe', (value) => {
+it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('ignores %j as a pipe descriptor', (value) => {
   const owner = joinOwner({ [heldPipeVariable]: value }, () => expect.unreachable());
 
   expect(() => owner.ready()).not.toThrow();
 });
 
-it('refuses a promise of a pipe that is not there, and says what to do', () => {
+it('throws with a remedy if the announced pipe does not exist', () => {
   const act = (): unknown => joinOwner({ [heldPipeVariable]: '999' }, () => undefined);
 
   expect(act).toThrow(HeldPipeError);
@@ -92,7 +92,7 @@ it('refuses a promise of a pipe that is not there, and says what to do', () => {
   expect(act).toThrow('Unset CORRAL_HELD_PIPE');
 });
 
-it('tells systemd through systemd-notify when a notify socket is named', async () => {
+it('calls systemd-notify when NOTIFY_SOCKET is set', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-notify-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const said = join(dir, 'said');

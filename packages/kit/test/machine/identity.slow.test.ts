@@ -7,16 +7,16 @@ import { tellNotTested } from '../../src/testing/index.js';
 
 const unknown = 54_321;
 const isRoot = process.getuid?.() === 0;
-if (!isRoot) tellNotTested('a process of an unknown user: only root can start one');
+if (!isRoot) tellNotTested('running as an unknown user is not tested: it requires root');
 
-it('is who runs the process', () => {
+it('returns the ID and home directory of the current user', () => {
   expect(ownUserId()).toBe(process.getuid?.() ?? 0);
   expect(ownHome()).toMatch(/^\//);
 });
 
-it.runIf(isRoot)('has an id and a home without an entry in the list of users', () => {
+it.runIf(isRoot)('returns an ID and a home directory for a user without a passwd entry', () => {
   const built = join(import.meta.dirname, '../../dist/machine/identity.js');
-  const script = `import('${built}').then((own) => console.log(own.ownUserId(), own.ownHome()))`;
+  const script = `import('${built}').then((m) => console.log(m.currentUserId(), m.homeDirectory()))`;
   const options = {
     uid: unknown,
     gid: unknown,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Counter, Durations, doublingBounds, processFigures } from '../../src/machine/metrics.js';
 
-describe('a counter', () => {
-  it('is told under each of its names, by labels', () => {
+describe('Counter', () => {
+  it('renders each label set under each of its names', () => {
     const counter = new Counter('old_total', 'new_total');
 
     counter.add('to="a"');
@@ -19,13 +19,13 @@ describe('a counter', () => {
     ]);
   });
 
-  it('without labels is 0 before anything was counted', () => {
+  it('renders 0 before the first increment with fromZero()', () => {
     expect(new Counter('failures_total').fromZero().render()).toContain('failures_total 0');
   });
 });
 
-describe('durations', () => {
-  it('count in every bucket that is long enough, and in seconds', () => {
+describe('DurationHistogram', () => {
+  it('renders cumulative buckets in seconds', () => {
     const durations = new Durations(doublingBounds(0.5, 2), 'sync_seconds');
 
     for (const ms of [250, 500, 750, 4_000]) durations.add(ms);
@@ -40,14 +40,14 @@ describe('durations', () => {
     ]);
   });
 
-  it('without labels are zeros before anything was timed', () => {
+  it('renders zeros before the first observation with fromZero()', () => {
     const lines = new Durations([1], 'sync_seconds').fromZero().render();
 
     expect(lines).toContain('sync_seconds_bucket{le="1"} 0');
     expect(lines).toContain('sync_seconds_count 0');
   });
 
-  it('keep what has other labels apart', () => {
+  it('keeps a separate series for each label set', () => {
     const durations = new Durations([1], 'handling_seconds');
 
     durations.add(100, 'method="GET"');
@@ -58,7 +58,7 @@ describe('durations', () => {
   });
 });
 
-it('a process tells its memory, time and descriptors', async () => {
+it('collects the memory, CPU time and file descriptors of the process', async () => {
   const figures = await processFigures();
 
   expect(figures.get('process_resident_memory_bytes')).toBeGreaterThan(1e6);

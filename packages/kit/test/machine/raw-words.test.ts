@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { ownVariables, ownWords, rawTextBytes, startableWords } from '../../src/index.js';
 
-describe('the words of this process', () => {
-  it('are those that the system shows where Node has lost bytes', () => {
+describe('readRawArgs', () => {
+  it('recovers the bytes that Node replaced from the original command line', () => {
     const shown = ['node', '--flag', 'main.js', 'a', 'b\udcff', ''];
 
     expect(ownWords(['a', 'b\ufffd', ''], () => shown)).toEqual(['a', 'b\udcff', '']);
@@ -11,10 +11,10 @@ describe('the words of this process', () => {
   });
 
   it.each([
-    ['shows nothing', undefined],
-    ['shows other words', ['node', 'a', 'c']],
-    ['shows a part of them', ['b\udcff']],
-  ])('are refused where bytes are lost and the system %s', (_, shown) => {
+    ['is unavailable', undefined],
+    ['has different arguments', ['node', 'a', 'c']],
+    ['is incomplete', ['b\udcff']],
+  ])('throws if bytes were replaced and the original command line %s', (_, shown) => {
     expect(() => ownWords(['a', 'b\ufffd'], () => shown)).toThrow(
       'argument 2 contains either invalid UTF-8 or the character U+FFFD',
     );
@@ -22,19 +22,19 @@ describe('the words of this process', () => {
   });
 });
 
-it('the variables of this process have their bytes where the system shows them', () => {
+it('recovers the raw bytes of environment variables if the system exposes them', () => {
   const given = { A: '1', B: '\ufffd=' };
 
   expect(ownVariables(given, () => ['A=2', 'B=\udcff='])).toEqual({ A: '1', B: '\udcff=' });
   expect(ownVariables(given, () => undefined)).toEqual(given);
 });
 
-describe('words for another program', () => {
-  it('stay as they are where they are text', () => {
+describe('toSpawnableArgs', () => {
+  it('leaves valid text unchanged', () => {
     expect(startableWords(['a', 'ü'])).toEqual(['a', 'ü']);
   });
 
-  it('reach it with all their bytes', () => {
+  it('passes every byte to the spawned program', () => {
     const every = String.fromCharCode(...Array.from({ length: 255 }, (_, at) => at + 1));
     const raw = every.replace(/[\x80-\xff]/g, (one) => {
       return String.fromCharCode(0xdc00 + one.charCodeAt(0));

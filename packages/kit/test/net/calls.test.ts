@@ -13,7 +13,7 @@ function newFolder(): string {
   return folder;
 }
 
-it('a socket may lie deeper than the kernel takes, and its folder may be missing', async () => {
+it('supports a socket path longer than the kernel limit, and reports ENOENT while it is missing', async () => {
   const folder = join(newFolder(), 'long'.repeat(30));
   const path = join(folder, 'socket');
   const ask = () => sendCall(path, () => ({ method: 'echo', params: { word: 'hello' } }));
@@ -26,21 +26,24 @@ it('a socket may lie deeper than the kernel takes, and its folder may be missing
   await expect(ask()).rejects.toThrow('ENOENT');
 });
 
-it.each(['hello\n', '[1,2]\n'])('a server without a secret tells who sends %j', async (line) => {
-  const path = join(newFolder(), 'socket');
-  const server = await serveCalls(path, () => Promise.resolve(null));
-  onTestFinished(() => server.close());
-  const socket = connect(path);
-  let answer = '';
-  socket.on('data', (data) => (answer += data.toString()));
+it.each(['hello\n', '[1,2]\n'])(
+  'responds with an error to the invalid request %j if the server has no secret',
+  async (line) => {
+    const path = join(newFolder(), 'socket');
+    const server = await serveCalls(path, () => Promise.resolve(null));
+    onTestFinished(() => server.close());
+    const socket = connect(path);
+    let answer = '';
+    socket.on('data', (data) => (answer += data.toString()));
 
-  socket.write(line);
-  await new Promise((resolve) => socket.once('close', resolve));
+    socket.write(line);
+    await new Promise((resolve) => socket.once('close', resolve));
 
-  expect(answer).toContain('this is not a valid request');
-});
+    expect(answer).toContain('this is not a valid request');
+  },
+);
 
-it('nothing is told to a caller that has left', async () => {
+it('delivers no more events after the caller cancels', async () => {
   const path = join(newFolder(), 'socket');
   const server = await serveCalls(path, (_, { emit }) => {
     for (const event of [1, 2, 3]) emit(event);
@@ -63,7 +66,7 @@ it('nothing is told to a caller that has left', async () => {
   expect(events).toEqual([1]);
 });
 
-it('a caller that closes its side behind the call gets the answer', async () => {
+it('responds to a caller that half-closes the connection after its call', async () => {
   const path = join(newFolder(), 'socket');
   const server = await serveCalls(path, async () => {
     await new Promise((resolve) => setImmediate(resolve));
@@ -80,7 +83,7 @@ it('a caller that closes its side behind the call gets the answer', async () => 
   expect(JSON.parse(answer)).toEqual({ kind: 'result', result: 'here' });
 });
 
-it('a server that does not prove to know the secret hears neither it nor the call', async () => {
+it('sends neither the secret nor the call to a server that gives no proof', async () => {
   const path = join(newFolder(), 'socket');
   const heard: string[] = [];
   const stranger = createServer((socket) => {

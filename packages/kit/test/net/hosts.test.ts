@@ -6,12 +6,12 @@ it.each([
   ['::1', '[::1]'],
   ['127.0.0.1', '127.0.0.1'],
   ['example.com', 'example.com'],
-])('%s stands in a URL as %s, and comes back', (host, shown) => {
+])('formats %s as %s in a URL, and converts it back', (host, shown) => {
   expect(bracketed(host)).toBe(shown);
   expect(unbracketed(new URL(`ws://${shown}:1`).hostname)).toBe(host);
 });
 
-it('a name is sent and checked, an address only checked, whatever was dialled', () => {
+it('sends only host names as SNI, and verifies the intended host instead of the dialed one', () => {
   const certificate = { subject: {}, subjectaltname: 'DNS:a.example, IP Address:10.0.0.1' };
   const check = (host: string): boolean =>
     serverIdentity(host).checkServerIdentity('dialled.example', certificate as never) === undefined;

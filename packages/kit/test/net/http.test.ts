@@ -10,6 +10,6 @@ it.each([
   ['http://a.example/', 'http://[fe80::1]/', false],
   ['http://169.254.1.1/a', 'http://169.254.1.1/a/', true],
   ['http://169.254.1.1/a', 'http://169.254.1.2/a', false],
-])('from %s to %s: %s', (from, to, isAllowed) => {
+])('decides whether a redirect from %s to %s is allowed: %s', (from, to, isAllowed) => {
   expect(isAllowedRedirect(new URL(from), new URL(to))).toBe(isAllowed);
 });

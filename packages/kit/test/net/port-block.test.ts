@@ -2,6 +2,6 @@
 import { expect, it } from 'vitest';
 import { claimPortBlock } from '../../src/net/port-block.js';
 
-it('gives a block of ports once, also to processes whose numbers lead to the same one', async () => {
+it('claims different blocks for two callers with the same seed', async () => {
   expect(await claimPortBlock(10_000, 7)).not.toBe(await claimPortBlock(10_000, 7));
 });

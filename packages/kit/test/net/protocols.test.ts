@@ -32,6 +32,6 @@ it.each([
   ['GET /version HTTP/1.1', 'HTTP/1.1: G'],
   ['PUT /v2/keys/a HTTP/1.1', 'HTTP/1.1: PU'],
   ['PRI * HTTP/2.0', 'HTTP/2: PRI'],
-])('a connection that begins with %s is known as soon as it can be', async (text, told) => {
+])('detects the protocol of %s from as few bytes as possible', async (text, told) => {
   expect(await taker(text)).toBe(told);
 });

@@ -73,8 +73,8 @@ const understood: readonly Seen[] = [
   { line: 'GET /%C3%BF', name: undefined, body: '' },
 ];
 
-describe('raw bytes in request lines', () => {
-  it('are percent-encoded and no others, wherever packets end', async () => {
+describe('non-ASCII bytes in request lines', () => {
+  it('encodes only the request lines, wherever the packets are split', async () => {
     const { server, seen } = noting();
     const { length } = conversation;
 
@@ -91,7 +91,7 @@ describe('raw bytes in request lines', () => {
     }
   });
 
-  it('may come byte by byte', async () => {
+  it('handles requests that arrive one byte at a time', async () => {
     const { server, seen } = noting();
 
     await send(
@@ -103,7 +103,7 @@ describe('raw bytes in request lines', () => {
     expect(seen).toEqual(understood);
   });
 
-  it('wait while the client does not read its answers', async () => {
+  it('handles pipelined requests while large responses cause backpressure', async () => {
     const { server, seen } = noting('x'.repeat(100_000));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -126,7 +126,7 @@ describe('raw bytes in request lines', () => {
     );
   });
 
-  it('leave the refusals of Node as they are', async () => {
+  it('still lets Node reject a malformed request', async () => {
     const { server, seen } = noting();
     const refused = 'GET /é HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n';
 

@@ -14,7 +14,7 @@ async function connection(): Promise<readonly [Socket, Socket]> {
   return [near, (taken[0] as Socket).resume()];
 }
 
-it('the other side sees a reset', async () => {
+it('makes the peer see ECONNRESET', async () => {
   const [near, far] = await connection();
 
   resetConnection(near);
@@ -22,7 +22,7 @@ it('the other side sees a reset', async () => {
   expect(await once(far, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
 });
 
-it('a connection whose end is under way closes, too', async () => {
+it('closes a connection whose shutdown is already in progress', async () => {
   const [near] = await connection();
 
   near.end();

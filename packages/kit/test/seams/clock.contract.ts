@@ -9,8 +9,8 @@ export type ClockUnderTest = {
 };
 
 export function describeClock(name: string, make: () => ClockUnderTest): void {
-  describe(`${name} as a clock`, () => {
-    it('never lets monotonic time step back, and moves it over a sleep', async () => {
+  describe(`${name} (Clock contract)`, () => {
+    it('advances monotonic time during a sleep', async () => {
       const { clock, until } = make();
       const before = clock.now();
 
@@ -19,7 +19,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(clock.now() - before).toBeGreaterThanOrEqual(19);
     });
 
-    it('tells wall time as milliseconds since 1970, moving on with monotonic time', async () => {
+    it('reports wall time in epoch milliseconds, and advances it during a sleep', async () => {
       const { clock, until } = make();
       const before = clock.wallTime();
 
@@ -29,7 +29,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(clock.wallTime() - before).toBeGreaterThanOrEqual(18);
     });
 
-    it('runs timers once, in the order of their times', async () => {
+    it('runs each timer once, in order of due time', async () => {
       const { clock, until } = make();
       const order: string[] = [];
 
@@ -40,7 +40,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(order).toEqual(['soon', 'late']);
     });
 
-    it('does not run a cancelled timer, and cancelling again is harmless', async () => {
+    it('does not run a canceled timer, and tolerates a second cancel', async () => {
       const { clock, until } = make();
       let ran = 0;
       const timer = clock.setTimer(5, () => (ran += 1));
@@ -52,7 +52,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(ran).toBe(0);
     });
 
-    it('never runs a timer inside the call that sets it', async () => {
+    it('never runs a timer synchronously', async () => {
       const { clock, until } = make();
       const order: string[] = [];
 
@@ -68,7 +68,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(order).toEqual(['caller', 'timer']);
     });
 
-    it('keeps timers of more than 2^31 ms waiting', async () => {
+    it('does not fire timers of 2^31 ms or more early', async () => {
       const { clock, until } = make();
       let ran = 0;
 
@@ -81,7 +81,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(ran).toBe(0);
     });
 
-    it('repeats until cancelled, also from inside the callback', async () => {
+    it('repeats until canceled from inside the callback', async () => {
       const { clock, until } = make();
       let ran = 0;
 
@@ -99,7 +99,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       expect(ran).toBe(3);
     });
 
-    it('rejects a sleep with the reason of an abort, before and during it', async () => {
+    it('rejects a sleep with the abort reason, whether aborted before or during it', async () => {
       const { clock, until } = make();
       const controller = new AbortController();
       const reason = new Error('enough');
@@ -115,7 +115,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       ]);
     });
 
-    it('leaves no listener at the signal of a sleep that is over', async () => {
+    it('removes its abort listener when a sleep finishes', async () => {
       const { clock, until } = make();
       const signal = new CountingSignal();
 

@@ -25,7 +25,7 @@ describeClock('ManualClock', () => {
   };
 });
 
-it('an awake timer lets a process hear what has come while it stood still', async () => {
+it('handles events that arrived while the process was blocked before firing an awake timer', async () => {
   const heard: string[] = [];
 
   const over = new Promise<void>((resolve) => {
@@ -34,15 +34,15 @@ it('an awake timer lets a process hear what has come while it stood still', asyn
       resolve();
     });
   });
-  setImmediate(() => heard.push('news'));
+  setImmediate(() => heard.push('input'));
   const end = performance.now() + 100;
   while (performance.now() < end);
   await over;
 
-  expect(heard).toEqual(['news', 'timer']);
+  expect(heard).toEqual(['input', 'timer']);
 });
 
-it('an awake timer takes its whole delay, and can be cancelled', async () => {
+it('fires an awake timer only after its full delay, unless it is canceled', async () => {
   const clock = new ManualClock();
   const fired: string[] = [];
   setAwakeTimer(clock, 95, () => fired.push('kept'));
@@ -56,7 +56,7 @@ it('an awake timer takes its whole delay, and can be cancelled', async () => {
   expect([early, fired]).toEqual([[], ['kept']]);
 });
 
-it('a background timer of the machine keeps no process alive', async () => {
+it('does not keep the process alive for background timers', async () => {
   const source = new URL('../../dist/index.js', import.meta.url).href;
   const program = `import { systemClock } from ${JSON.stringify(source)};
     systemClock.setTimer(3_600_000, () => {}, { background: true });

@@ -16,7 +16,7 @@ function logger(enabled?: (level: LogLevel) => boolean): {
   return { log, lines };
 }
 
-it('writes time, level, message and facts as one line', () => {
+it('writes the time, level, message and fields as one line', () => {
   const { log, lines } = logger();
 
   log.info('became leader', { term: 3, id: 18_446_744_073_709_551_615n });
@@ -27,7 +27,7 @@ it('writes time, level, message and facts as one line', () => {
   ]);
 });
 
-it('leaves debug lines out unless asked, line by line', () => {
+it('omits debug lines by default, and checks the level for each line', () => {
   let debug = false;
   const { log: quiet, lines: quietLines } = logger();
   const { log, lines } = logger((level) => level !== 'debug' || debug);
@@ -41,7 +41,7 @@ it('leaves debug lines out unless asked, line by line', () => {
   expect(lines.map((line) => (JSON.parse(line) as { msg: string }).msg)).toEqual(['c']);
 });
 
-it('cannot be made to forge a line, a level or a terminal command', () => {
+it('does not let fields forge a line, a level or a terminal escape sequence', () => {
   const { log, lines } = logger();
   const nasty = 'a\n{"level":"error"}\u001b[2J\u009b2J\u2028b\u007f';
 
@@ -57,7 +57,7 @@ it('cannot be made to forge a line, a level or a terminal command', () => {
   });
 });
 
-it('reports that facts cannot be printed instead of throwing', () => {
+it('reports unprintable fields instead of throwing', () => {
   const { log, lines } = logger();
   const circle: Record<string, unknown> = {};
   circle['self'] = circle;
@@ -68,7 +68,7 @@ it('reports that facts cannot be printed instead of throwing', () => {
   expect(lines[0]).toContain('unprintable');
 });
 
-it('a child adds its facts, a line may replace them, and errors show their message', () => {
+it('merges the fields of child loggers, and logs errors by their message', () => {
   const { log, lines } = logger();
 
   const child = log.child({ node: 'n1', peer: 'a' }).child({ peer: 'b' });
@@ -77,14 +77,14 @@ it('a child adds its facts, a line may replace them, and errors show their messa
   expect(JSON.parse(lines[0]!)).toMatchObject({ node: 'n1', peer: 'b', error: 'x, y' });
 });
 
-it('the silent logger says nothing, its children neither', () => {
+it('returns the silent logger as its own child', () => {
   const child = silentLogger.child({ a: 1 });
 
   expect(() => child.error('x', { a: 1n })).not.toThrow();
   expect(child).toBe(silentLogger);
 });
 
-it('the recording log keeps lines of all levels and of its children', () => {
+it('records lines of all levels in RecordingLog, including those of its children', () => {
   const log = new RecordingLog();
 
   log.debug('one');
@@ -105,6 +105,6 @@ it.each([
   ['http://user:secret@host/v2/keys/a?value=secret', '/v2/keys/a'],
   ['/', '/'],
   [undefined, ''],
-])('of the target %j a log gets no more than the path', (target, path) => {
+])('logs only the path of the request target %j', (target, path) => {
   expect(pathForLog(target)).toBe(path);
 });

@@ -32,8 +32,8 @@ function seeds(seed: bigint): bigint[] {
   });
 }
 
-describe('a seeded stream', () => {
-  it('is xoshiro128** seeded by splitmix32, for any seed of 32 bits', () => {
+describe('seededPrng', () => {
+  it('matches xoshiro128** seeded by splitmix32, for any 32-bit seed', () => {
     fc.assert(
       fc.property(fc.nat(0xffff_ffff), (seed) => {
         const next = reference(seeds(BigInt(seed)) as [bigint, bigint, bigint, bigint]);
@@ -47,14 +47,14 @@ describe('a seeded stream', () => {
     );
   });
 
-  it('gives the numbers that it gave in every version of this file', () => {
+  it('produces the same numbers as all earlier versions', () => {
     const prng = seededPrng(1);
     const numbers = [1, 2, 3, 4].map(() => prng.below(1_000_000));
     expect(numbers).toEqual([91_569, 506_197, 888_192, 487_255]);
     expect(prng.fork('x').below(1_000_000)).toBe(875_689);
   });
 
-  it('stays inside its limits and reaches all of a small range evenly', () => {
+  it('stays below the limit and covers a small range evenly', () => {
     const prng = seededPrng(42);
     const counts = new Array<number>(8).fill(0);
 
@@ -66,8 +66,8 @@ describe('a seeded stream', () => {
   });
 });
 
-describe('a fork', () => {
-  it('depends on seed and label, not on what was drawn before', () => {
+describe('Prng.fork', () => {
+  it('depends only on the seed and label, not on earlier draws', () => {
     const early = seededPrng(5);
     const late = seededPrng(5);
     for (let i = 0; i < 100; i += 1) late.next();
@@ -75,7 +75,7 @@ describe('a fork', () => {
     expect(late.fork('disk').next()).toBe(early.fork('disk').next());
   });
 
-  it('gives other streams for other labels and other seeds', () => {
+  it('produces different streams for different labels and seeds', () => {
     const firsts = [1, 2, 3].flatMap((seed) =>
       ['', 'disk', 'disc', 'network'].map((label) => seededPrng(seed).fork(label).next()),
     );
@@ -83,7 +83,7 @@ describe('a fork', () => {
     expect(new Set(firsts).size).toBe(12);
   });
 
-  it('does not move the stream it comes from', () => {
+  it('does not advance the parent stream', () => {
     const forked = seededPrng(9);
     forked.fork('x').next();
 
@@ -91,7 +91,7 @@ describe('a fork', () => {
   });
 });
 
-it('streams seeded by the system differ', () => {
+it('seeds each randomPrng stream differently', () => {
   const firsts = Array.from({ length: 8 }, () => randomPrng().next());
 
   expect(new Set(firsts).size).toBeGreaterThan(6);

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { claimPortBlock } from '../../src/net/port-block.js';
 import { freePort, freePorts, ownNumber, refusingUrl } from '../../src/testing/free-port.js';
 
-it('a connection to it is refused', async () => {
+it('returns a URL that refuses connections', async () => {
   const { hostname, port } = new URL(await refusingUrl());
 
   const socket = connect({ host: hostname, port: Number(port) });
@@ -13,7 +13,7 @@ it('a connection to it is refused', async () => {
   await expect(once(socket, 'connect')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 });
 
-it('a server can have it', async () => {
+it('returns a port that a server can listen on', async () => {
   const port = await freePort();
   const server = createServer();
   onTestFinished(() => void server.close());
@@ -24,14 +24,14 @@ it('a server can have it', async () => {
   expect(server.address()).toMatchObject({ address: '127.0.0.1', port });
 });
 
-it('several at once are different ones', async () => {
+it('returns distinct ports when several are requested', async () => {
   const ports = await freePorts(20);
 
   expect(new Set(ports).size).toBe(20);
   expect(Math.min(...ports)).toBeGreaterThan(0);
 });
 
-it('the number of this process is not given to another one', async () => {
+it('does not give the number of this process to another process', async () => {
   const number = await ownNumber();
 
   const next = (await claimPortBlock(10_000, number)) / 100 - 100;

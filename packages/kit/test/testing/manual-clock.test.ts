@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 
-it('shows each timer the very time it was set for', async () => {
+it('sets now() to the due time of each timer while it runs', async () => {
   const clock = new ManualClock();
   const seen: number[] = [];
   clock.setTimer(70, () => seen.push(clock.now()));
@@ -39,7 +39,7 @@ it('steps the wall clock without moving monotonic time or running timers', async
   expect([clock.now(), clock.wallTime(), ran]).toEqual([0, 500, 0]);
 });
 
-it('counts the timers that wait, so that a test can see a forgotten one', async () => {
+it('counts pending timers, so that tests can detect a leak', async () => {
   const clock = new ManualClock();
   const timer = clock.every(10, () => undefined);
   clock.setTimer(5, () => undefined);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { tellNotTested } from '../../src/testing/index.js';
 
-it('what several files leave out for one reason is one line', () => {
+it('records a reason only once when it is reported several times', () => {
   const folder = mkdtempSync(join(tmpdir(), 'corral-notes-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   vi.stubEnv('CORRAL_NOT_TESTED', folder);

@@ -14,7 +14,7 @@ function countedPiece(text: string, looked: (bytes: number) => void): Buffer {
   return Object.assign(piece, { indexOf });
 }
 
-it('looks at each byte once, however many pieces a line takes', () => {
+it('scans each byte once, however many chunks a line spans', () => {
   const splitter = new LineSplitter();
   let looked = 0;
   const push = (text: string) => splitter.push(countedPiece(text, (bytes) => (looked += bytes)));
@@ -27,7 +27,7 @@ it('looks at each byte once, however many pieces a line takes', () => {
   expect(looked).toBe(1_006);
 });
 
-it('keeps characters whole that lie in two pieces', () => {
+it('decodes a character that is split across two chunks', () => {
   const splitter = new LineSplitter();
   const bytes = Buffer.from('né\n');
 
@@ -35,7 +35,7 @@ it('keeps characters whole that lie in two pieces', () => {
   expect(splitter.push(bytes.subarray(2))).toEqual([{ text: 'né', bytes: 4 }]);
 });
 
-it('cuts a line that is too long, and says how much is left out', () => {
+it('truncates an overlong line and reports how many bytes were omitted', () => {
   const splitter = new LineSplitter();
   const long = Buffer.from(`${'é'.repeat(lineBytesMax / 2 + 50)}\nnext\n`);
 

@@ -10,14 +10,14 @@ const line = (fields: object): string =>
     ...fields,
   });
 
-describe('a line of a log on a terminal', () => {
-  it('has the time of day, what happened, and members by name and id', () => {
+describe('formatting log lines for a terminal', () => {
+  it('shows the time of day, the message, and members by name and ID', () => {
     const text = line({ pkg: 'etcdserver', term: 4, leader: 'a1', leaderName: 'n3' });
 
     expect(readableLine(text)).toBe('10:20:30.456  lost leader  term=4 leader=n3 (a1)');
   });
 
-  it('says how bad it is where it is, and quotes what is no word', () => {
+  it('shows levels other than info, and quotes values that are not simple words', () => {
     const text = line({ level: 'warn', reason: 'two words', urls: ['http://a'], hostName: 'b' });
 
     expect(readableLine(text)).toBe(
@@ -26,7 +26,7 @@ describe('a line of a log on a terminal', () => {
   });
 
   it.each(['"2026-01-01T11:20:30.456+0100"', '1767262830.456'])(
-    'of etcd has its time as UTC, and not the place in its code: %s',
+    'converts the etcd timestamp %s to UTC and drops the caller',
     (ts) => {
       const text = `{"level":"info","ts":${ts},"caller":"raft/raft.go:1","msg":"lost leader"}`;
 
@@ -34,7 +34,7 @@ describe('a line of a log on a terminal', () => {
     },
   );
 
-  it('comes in parts, for a page that marks them', () => {
+  it('splits a line into parts that a web page can style', () => {
     const text = line({ level: 'error', term: 4, reason: 'a\nb' });
 
     expect(lineParts(text)).toEqual({
@@ -46,14 +46,14 @@ describe('a line of a log on a terminal', () => {
     expect(lineParts('plain text')).toBeUndefined();
   });
 
-  it('shows no control character: a terminal would act on it', () => {
+  it('escapes control characters, which a terminal would act on', () => {
     const text = line({ msg: 'a\u001b[2J', key: '\u001b[2J\u009b' });
 
     expect(readableLine(text)).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
   });
 
   it.each(['plain text', '{"time":"cut', '{"time":"2026","other":1}', ''])(
-    'of another program stays as it is: %j',
+    'leaves a line from another program unchanged: %j',
     (text) => expect(readableLine(text)).toBe(text),
   );
 });

@@ -5,6 +5,6 @@ it.each([
   ['hostnam', 'hostname'],
   ['discvoery', 'discovery'],
   ['units', undefined],
-])('%s was meant to be %s', (wrong, meant) => {
+])('maps the mistyped name %s to the suggestion %s', (wrong, meant) => {
   expect(nearestName(wrong, ['users', 'hostname', 'discovery'])).toBe(meant);
 });

@@ -5,17 +5,17 @@ const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 it.each([
   ['plain text', 'aü€😀\ufffd', Buffer.from('aü€😀\ufffd')],
-  ['a byte that is no UTF-8', 'a\udcffü\udc80', bytes('a\xff\xc3\xbc\x80')],
-  ['a character that is cut off', '\udce2\udc82a', bytes('\xe2\x82a')],
-  ['half a pair of UTF-16', '\udced\udca0\udc80', bytes('\xed\xa0\x80')],
-  ['a character beyond Unicode', '\udcf4\udc90\udc80\udc80', bytes('\xf4\x90\x80\x80')],
-  ['a character that is written too long', '\udcc0\udc80', bytes('\xc0\x80')],
-])('%s is read, and gives its bytes back', (_, text, whole) => {
+  ['bytes that are not valid UTF-8', 'a\udcffü\udc80', bytes('a\xff\xc3\xbc\x80')],
+  ['a truncated character', '\udce2\udc82a', bytes('\xe2\x82a')],
+  ['an encoded lone surrogate', '\udced\udca0\udc80', bytes('\xed\xa0\x80')],
+  ['a code point beyond Unicode', '\udcf4\udc90\udc80\udc80', bytes('\xf4\x90\x80\x80')],
+  ['an overlong encoding', '\udcc0\udc80', bytes('\xc0\x80')],
+])('round-trips %s', (_, text, whole) => {
   expect(rawText(whole)).toBe(text);
   expect(rawTextBytes(text)).toEqual(whole);
 });
 
-it('all bytes come back, whatever they are', () => {
+it('round-trips random byte sequences', () => {
   const prng = seededPrng(1);
   const leads = [0x41, 0x80, 0xbf, 0xc3, 0xe2, 0xed, 0xf0, 0xf4, 0xff];
   for (let round = 0; round < 200; round += 1) {
@@ -30,11 +30,11 @@ it('all bytes come back, whatever they are', () => {
   }
 });
 
-it('a character beside a byte is no byte', () => {
+it('does not mistake a surrogate pair for a raw byte', () => {
   expect(hasRawBytes('😀')).toBe(false);
   expect(hasRawBytes('😀\udcff')).toBe(true);
 });
 
-it('stands in URLs as its bytes', () => {
+it('percent-encodes raw bytes for URLs', () => {
   expect(percentEncoded('a/ü\udcff\udc80')).toBe('a%2F%C3%BC%ff%80');
 });

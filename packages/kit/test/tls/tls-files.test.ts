@@ -52,13 +52,13 @@ const log = new RecordingLog();
 function refusal(names: Partial<TlsFileNames>): string {
   try {
     open(names).close();
-    return 'taken';
+    return 'accepted';
   } catch (error) {
     return error instanceof TlsFilesError ? `${error.code} ${error.message}` : String(error);
   }
 }
 
-describe.runIf(opensslFound)('certificate files', () => {
+describe.runIf(opensslFound)('TlsFiles', () => {
   // The `it.each` tables below are evaluated even when the suite is skipped.
   const nothing = { cert: file('nothing', ''), key: file('nothing', '') };
   const ca = opensslFound ? makeAuthority(folder) : { ...nothing, issue: () => nothing };
@@ -68,45 +68,53 @@ describe.runIf(opensslFound)('certificate files', () => {
 
   it.each([
     [
-      'not there',
+      'a missing file',
       { caFiles: [join(folder, 'none')] },
       `open ${join(folder, 'none')}: no such file or directory`,
     ],
     [
-      'too large',
+      'an oversized file',
       { caFiles: [file('large', read(ca.cert).padEnd(16 * 2 ** 20 + 1))] },
       `open ${join(folder, 'large')}: larger than the limit of 16 MiB`,
     ],
-    ['a folder', { caFiles: [folder] }, `open ${folder}: EISDIR`],
+    ['a directory', { caFiles: [folder] }, `open ${folder}: EISDIR`],
     [
-      'empty',
+      'an empty file',
       { caFiles: [file('empty', '')] },
       `${join(folder, 'empty')}: no PEM certificate found`,
     ],
     ['a key instead of a CA', { caFiles: [ca.key] }, `${ca.key}: no PEM certificate found`],
     [
-      'damaged',
+      'a corrupt certificate',
       { caFiles: [file('broken', broken)] },
       `cannot use the certificates in ${join(folder, 'broken')}`,
     ],
-    ['of two pairs', { certFile: pair.cert, keyFile: other.key }, 'key values mismatch'],
-    ['swapped', { certFile: pair.key, keyFile: pair.cert }, 'no PEM certificate found'],
     [
-      'in the wrong order',
+      'a certificate and key from different pairs',
+      { certFile: pair.cert, keyFile: other.key },
+      'key values mismatch',
+    ],
+    [
+      'swapped certificate and key files',
+      { certFile: pair.key, keyFile: pair.cert },
+      'no PEM certificate found',
+    ],
+    [
+      'a chain in the wrong order',
       { certFile: file('order', read(ca.cert) + read(pair.cert)), keyFile: pair.key },
       'the certificate for this key is not the first one in its file. Move it to the top',
     ],
     [
-      'encrypted',
+      'an encrypted key',
       { certFile: pair.cert, keyFile: converted(pair.key, 'encrypted', ['-aes128']) },
       'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW',
     ],
     [
-      'not PEM',
+      'a DER key',
       { certFile: pair.cert, keyFile: converted(pair.key, 'der', ['-outform', 'der']) },
       'no PEM private key found',
     ],
-  ] as const)('that are %s are refused: E_TLS_FILES', (_what, names, message) => {
+  ] as const)('rejects %s with E_TLS_FILES', (_what, names, message) => {
     const said = refusal(names);
 
     expect(said).toMatch(/^E_TLS_FILES /);
@@ -116,18 +124,18 @@ describe.runIf(opensslFound)('certificate files', () => {
   it.each([
     ['with a byte-order mark', (text: string) => Buffer.from(`\uFEFF${text}`)],
     ['in UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['with the line ends of Windows', (text: string) => text.replaceAll('\n', '\r\n')],
-    ['with the line ends of an old Mac', (text: string) => text.replaceAll('\n', '\r')],
-  ])('that were saved %s are taken', (what, save) => {
+    ['with Windows line endings', (text: string) => text.replaceAll('\n', '\r\n')],
+    ['with classic Mac line endings', (text: string) => text.replaceAll('\n', '\r')],
+  ])('accepts files saved %s', (what, save) => {
     const saved = (from: string, as: string): string => file(`${what} ${as}`, save(read(from)));
     const [certFile, keyFile] = [saved(pair.cert, 'cert'), saved(pair.key, 'key')];
 
     const said = refusal({ certFile, keyFile, caFiles: [saved(ca.cert, 'ca')] });
 
-    expect(said).toBe('taken');
+    expect(said).toBe('accepted');
   });
 
-  it('that are signed with SHA-1 serve, and are warned of', async () => {
+  it('serves with a SHA-1 certificate, and logs a warning', async () => {
     const { cert, key } = ca.issue('old', { digest: 'sha1' });
     const before = log.lines.length;
     using files = open({ certFile: cert, keyFile: key, caFiles: [ca.cert] });
@@ -147,7 +155,7 @@ describe.runIf(opensslFound)('certificate files', () => {
     );
   });
 
-  it('of a CA that signed itself with SHA-1 neither lower the level nor are warned of', () => {
+  it('neither lowers the security level nor warns for a root CA signed with SHA-1', () => {
     const old = makeAuthority(folder, 'old-ca', 'sha1');
     const before = log.lines.length;
 
@@ -157,7 +165,7 @@ describe.runIf(opensslFound)('certificate files', () => {
     expect(log.lines.slice(before)).toEqual([]);
   });
 
-  it('that are signed with MD5 lower no level', () => {
+  it('does not lower the security level for an MD5 certificate', () => {
     const make = (words: string): void => {
       const all = ['req', '-x509', ...words.split(' ')];
       execFileSync('openssl', all, { cwd: folder, stdio: 'ignore' });
@@ -168,14 +176,14 @@ describe.runIf(opensslFound)('certificate files', () => {
     expect(leniency([read(join(folder, 'md5.crt'))])).toEqual({});
   });
 
-  it('that have expired are warned of', () => {
+  it('warns about an expired certificate', () => {
     const clock = new ManualClock({ wallTime: Date.now() + 3 * 24 * 3_600_000 });
     open({ certFile: pair.cert, keyFile: pair.key }, clock).close();
 
     expect(log.lines.at(-1)?.message).toBe('the certificate has expired; clients will reject it');
   });
 
-  it('that are replaced by renaming are read at the next look, and only then', async () => {
+  it('reloads a file at the next check after it is replaced by a rename, and not otherwise', async () => {
     const clock = new ManualClock();
     const served = file('served.crt', 'x');
     renameSync(ca.issue('first').cert, served);
@@ -192,7 +200,7 @@ describe.runIf(opensslFound)('certificate files', () => {
     expect(log.lines.at(-1)?.message).toBe('reloaded the changed certificate files');
   });
 
-  it('with a key that others can read are taken with a warning', () => {
+  it('accepts a key that other users can read, with a warning', () => {
     const keyFile = file('open.key', readFileSync(pair.key, 'utf8'));
     const before = log.lines.length;
     chmodSync(keyFile, 0o640);
@@ -210,10 +218,10 @@ describe.runIf(opensslFound)('certificate files', () => {
   });
 
   it.each([
-    ['go away', () => undefined],
+    ['is deleted', () => undefined],
     // The symlink loop makes even `stat` fail, with ELOOP.
-    ['become unreadable', (path: string) => symlinkSync(path, path)],
-  ])('that %s are reported once, and their content goes on', async (what, spoil) => {
+    ['becomes unreadable', (path: string) => symlinkSync(path, path)],
+  ])('logs one error and keeps the old contents when a file %s', async (what, spoil) => {
     const clock = new ManualClock();
     const served = ca.issue(what).cert;
     using files = open({ caFiles: [served] }, clock);

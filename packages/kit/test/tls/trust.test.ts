@@ -11,7 +11,7 @@ const mark = (name: string): string =>
   `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`;
 const systemBundle = '/etc/ssl/certs/ca-certificates.crt';
 const hasBundle = existsSync(systemBundle);
-if (!hasBundle) console.log(`trust: no ${systemBundle} here, its cases do not run`);
+if (!hasBundle) console.log(`trust: no ${systemBundle}, so its tests are skipped`);
 
 function folder(files: Readonly<Record<string, string>>): string {
   const path = mkdtempSync(join(tmpdir(), 'corral-trust-'));
@@ -38,7 +38,7 @@ describe('trustedCertificates', () => {
     expect(own({ SSL_CERT_FILE: join(dir, 'ca.pem') })).toEqual([mark('one')]);
   });
 
-  it('reads every certificate file of the folders of SSL_CERT_DIR, and nothing else there', () => {
+  it('reads only the certificate files in the SSL_CERT_DIR directories', () => {
     const first = folder({ 'a.pem': mark('a'), 'key.pem': 'PRIVATE KEY' });
     const second = folder({ b: mark('b') });
     mkdirSync(join(second, 'folder'));
@@ -48,20 +48,20 @@ describe('trustedCertificates', () => {
     expect(found.sort()).toEqual([mark('a'), mark('b')]);
   });
 
-  it('lives with files that are not there, and takes empty variables for none', () => {
+  it('ignores missing files and empty variables', () => {
     expect(own({ SSL_CERT_FILE: '/does/not/exist', SSL_CERT_DIR: '' })).toEqual([]);
     expect(own({ SSL_CERT_FILE: '' })).toEqual([]);
   });
 
-  it("trusts Node's own list where there is no other, so that a bare container reaches the world", () => {
+  it("falls back to Node's built-in list, so that TLS works in a bare container", () => {
     const found = trustedCertificates({ SSL_CERT_FILE: '/none', SSL_CERT_DIR: '/none' });
 
     expect(found).toEqual([...rootCertificates]);
   });
 });
 
-describe.runIf(hasBundle)("the system's certificates", () => {
-  it('are trusted unless both variables are set, as Go leaves them out one by one', () => {
+describe.runIf(hasBundle)("the system's CA bundle", () => {
+  it('is trusted unless both variables are set, as in Go', () => {
     const dir = folder({ 'ca.pem': mark('one') });
     const file = join(dir, 'ca.pem');
 
@@ -71,7 +71,7 @@ describe.runIf(hasBundle)("the system's certificates", () => {
     expect(hasSystem({ SSL_CERT_FILE: file, SSL_CERT_DIR: dir })).toBe(false);
   });
 
-  it('are there once, and stand for the list of Node', () => {
+  it("is included only once, and replaces Node's built-in list", () => {
     const found = trustedCertificates({ SSL_CERT_FILE: systemBundle });
 
     expect(found).toEqual(trustedCertificates({}));

@@ -6,7 +6,7 @@ import { PollTimeoutError, backoff, poll } from '../../src/work/retry.js';
 import { CountingSignal } from '../seams/clock.contract.js';
 
 describe('backoff', () => {
-  it('doubles up to its limit and starts anew after a reset', () => {
+  it('doubles up to the maximum, and starts over after a reset', () => {
     const delays = backoff({ firstMs: 10, maxMs: 50 });
 
     const grown = [delays.next(), delays.next(), delays.next(), delays.next(), delays.next()];
@@ -16,7 +16,7 @@ describe('backoff', () => {
     expect(delays.next()).toBe(10);
   });
 
-  it('never gives more than its limit, also when the first delay is larger', () => {
+  it('caps the first delay at the maximum', () => {
     const delays = backoff({ firstMs: 100, maxMs: 50 });
 
     const first = delays.next();
@@ -25,7 +25,7 @@ describe('backoff', () => {
     expect([first, delays.next()]).toEqual([50, 50]);
   });
 
-  it('spreads each delay by the share of jitter around it', () => {
+  it('varies each delay by up to the jitter fraction', () => {
     const delays = backoff({ firstMs: 100, maxMs: 100, jitter: 0.2, prng: seededPrng(7) });
 
     const drawn = Array.from({ length: 500 }, () => delays.next());
@@ -37,13 +37,13 @@ describe('backoff', () => {
 });
 
 describe('poll', () => {
-  it('gives the first result that is not undefined, null and false included', async () => {
+  it('returns the first result that is not undefined, even if it is falsy', async () => {
     const clock = new ManualClock();
     let asked = 0;
 
     const result = poll(() => ((asked += 1) < 3 ? undefined : false), {
       clock,
-      what: 'three questions',
+      what: 'the third attempt',
       timeoutMs: 1_000,
     });
     await clock.advance(100);
@@ -52,7 +52,7 @@ describe('poll', () => {
     expect(asked).toBe(3);
   });
 
-  it('names what it waited for, and how long, when the time is over', async () => {
+  it('names the condition and the timeout when it times out', async () => {
     const clock = new ManualClock();
     const failed = poll(() => undefined, { clock, what: 'a leader', timeoutMs: 250 }).catch(
       (error: unknown) => error,
@@ -67,11 +67,11 @@ describe('poll', () => {
     });
   });
 
-  it('ends in time although an attempt hangs', async () => {
+  it('times out even if an attempt hangs', async () => {
     const clock = new ManualClock();
     const hanging = poll(() => new Promise<true>(() => undefined), {
       clock,
-      what: 'an answer',
+      what: 'a response',
       timeoutMs: 250,
     }).catch((error: unknown) => error);
 
@@ -80,7 +80,7 @@ describe('poll', () => {
     expect(await hanging).toMatchObject({ code: 'E_TIMEOUT' });
   });
 
-  it('rejects at once with the reason of an abort, although an attempt hangs', async () => {
+  it('rejects immediately with the abort reason, even if an attempt hangs', async () => {
     const clock = new ManualClock();
     const controller = new AbortController();
     const reason = new Error('the user has left');
@@ -95,7 +95,7 @@ describe('poll', () => {
     await expect(poll(() => true, options)).rejects.toBe(reason);
   });
 
-  it('passes on what an attempt throws, and leaves no timer and no listener', async () => {
+  it('rethrows an error from an attempt, and leaves no timer or listener behind', async () => {
     const clock = new ManualClock();
     const signal = new CountingSignal();
     const broken = new Error('broken');
@@ -111,7 +111,7 @@ describe('poll', () => {
     expect([clock.pendingTimers, signal.listeners]).toEqual([0, 0]);
   });
 
-  it('waits longer between later attempts, up to the given interval', async () => {
+  it('increases the wait between attempts up to intervalMaxMs', async () => {
     const clock = new ManualClock();
     const times: number[] = [];
     const failed = poll(() => void times.push(clock.now()), {

@@ -9,12 +9,12 @@ const start = (
 ): { readonly rounds: Rounds; readonly clock: ManualClock; readonly log: RecordingLog } => {
   const clock = new ManualClock();
   const log = new RecordingLog();
-  const options = { clock, periodMs: 1_000, gatherMs: 50, logger: log, failure: 'no round' };
+  const options = { clock, periodMs: 1_000, gatherMs: 50, logger: log, failure: 'round failed' };
   const rounds = new Rounds({ ...options, ...more, round: () => round(clock) });
   return { rounds, clock, log };
 };
 
-it('come at once, then by the clock, and soon after news', async () => {
+it('runs immediately, then periodically, and soon after wake()', async () => {
   const at: number[] = [];
   const { rounds, clock } = start((time) => Promise.resolve(void at.push(time.now())));
   await clock.advance(1_500);
@@ -28,7 +28,7 @@ it('come at once, then by the clock, and soon after news', async () => {
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('follow a round during which news came, and one that failed', async () => {
+it('runs again after a wake() during a failing round, and logs the failure', async () => {
   const at: number[] = [];
   const { rounds, clock, log } = start(async (time) => {
     at.push(time.now());
@@ -40,14 +40,14 @@ it('follow a round during which news came, and one that failed', async () => {
   await clock.advance(300);
 
   expect(at).toEqual([0, 250]);
-  expect(log.lines).toMatchObject([{ message: 'no round', fields: { error: 'no' } }]);
+  expect(log.lines).toMatchObject([{ message: 'round failed', fields: { error: 'no' } }]);
   const closed = rounds.close();
   await clock.advance(1_000);
   await closed;
   expect(at).toHaveLength(2);
 });
 
-it('come sooner after one that failed, where that is asked for', async () => {
+it('retries after retryMs when a round fails', async () => {
   const at: number[] = [];
   const fail = (time: ManualClock): Promise<void> => {
     at.push(time.now());
@@ -61,7 +61,7 @@ it('come sooner after one that failed, where that is asked for', async () => {
   await rounds.close();
 });
 
-describe('with a rest', () => {
+describe('with a cooldown', () => {
   /**
    * Returns the start times of rounds that take `durationMs` each, when `wake` is called at the
    * times in `wakeAtMs`.
@@ -89,15 +89,15 @@ describe('with a rest', () => {
     return at;
   };
 
-  it('news waits after a long round', async () => {
+  it('delays a wake() until the cooldown ends', async () => {
     expect(await beginnings({ lengthMs: 100, newsMs: [50] })).toEqual([0, 1_000]);
   });
 
-  it('news that comes after the rest is looked at soon', async () => {
+  it('handles a wake() promptly after the cooldown has ended', async () => {
     expect(await beginnings({ lengthMs: 100, newsMs: [5_000] })).toEqual([0, 5_050]);
   });
 
-  it('news does not wait for long where a round took long, or failed', async () => {
+  it('caps the cooldown after a very long round, and skips it after a failure', async () => {
     expect(await beginnings({ lengthMs: 4_000, newsMs: [50] })).toEqual([0, 5_000]);
     expect(await beginnings({ lengthMs: 4_000, newsMs: [50], isFailing: true })).toEqual([
       0, 4_050,

@@ -84,7 +84,7 @@ function walk(
   block: Buffer,
   visit: (index: number, term: number, kind: Entry['kind'], begin: number, end: number) => void,
 ): { readonly firstIndex: number; readonly count: number } {
-  if (block.length < blockHeadBytes) throw malformed(block, 'shorter than its head');
+  if (block.length < blockHeadBytes) throw malformed(block, 'shorter than its header');
   const count = block.readUInt32BE(0);
   const firstIndex = readUint64(block, 4);
   let offset = blockHeadBytes;

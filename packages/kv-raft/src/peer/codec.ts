@@ -243,7 +243,7 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
     case frameType.proposalRefused: {
       const count = readUint64(take(payload, 0, 8), 0);
       const requestIds: number[] = [];
-      if (8 + 8 * count > payload.length) throw malformed('refusal');
+      if (8 + 8 * count > payload.length) throw malformed('proposal rejection');
       for (let i = 0; i < count; i += 1) requestIds.push(readUint64(payload, 8 + 8 * i));
       const reason = payload.toString('utf8', 8 + 8 * count);
       return { kind: 'proposalRefused', requestIds, reason };

@@ -124,7 +124,7 @@ export class PeerConnection {
     // has already closed that connection.
     const isGivenUp = dial !== undefined && dial === this.#gaveUpByPeer;
     if (ownIsKept || isGivenUp) {
-      answer({ ok: false, reason: 'simultaneous', message: 'both sides dialled at once' });
+      answer({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });
       return;
     }
     const gaveUp = this.#dialling === undefined ? {} : { gaveUp: this.#dialNumber };

@@ -21,8 +21,8 @@ function entry(index: number, path: string, value: string): Entry {
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
-describe('the state of auth', () => {
-  it('is off with nobody in it, as in a store that was made before there was auth', () => {
+describe('AuthState', () => {
+  it('is disabled and has no users in a store without auth data', () => {
     const state = stateWith({});
 
     expect(state.enabled).toBe(false);
@@ -32,7 +32,7 @@ describe('the state of auth', () => {
     expect(state.role('root')?.value.kv.write).toEqual(['/*']);
   });
 
-  it('reads what etcd wrote', () => {
+  it("reads users and roles in etcd's format", () => {
     const state = stateWith({
       '/2/enabled': 'true',
       '/2/users/bob': '{"user":"bob","password":"$2a$10$x","roles":["r","s"]}',
@@ -52,7 +52,7 @@ describe('the state of auth', () => {
   });
 
   it.each(['', 'x', '7', 'null', '[]', '{"roles":7,"password":{}}', '{"permissions":{"kv":3}}'])(
-    'takes %j for a user who cannot come in, and for a role that permits nothing',
+    'reads the malformed value %j as a user who cannot log in, or a role without permissions',
     (value) => {
       const state = stateWith({ '/2/users/u': value, '/2/roles/r': value });
 
@@ -64,7 +64,7 @@ describe('the state of auth', () => {
   );
 
   it.each(['', '.', '..', 'a/b', '../enabled', '__proto__', 'constructor', 'toString', 'valueOf'])(
-    'knows no user and no role %j that was not made',
+    'finds no user or role for the special name %j',
     (name) => {
       const state = stateWith({ '/2/enabled': 'true', '/2/users/a/b': '{}' });
 
@@ -72,7 +72,7 @@ describe('the state of auth', () => {
     },
   );
 
-  it('follows what comes by the log from any member', () => {
+  it('follows changes that are applied from the log', () => {
     const member = new Applier(nobody);
 
     member.apply(entry(1, '/2/users/bob', '{"user":"bob","password":"old","roles":null}'));
@@ -86,7 +86,7 @@ describe('the state of auth', () => {
     expect(member.auth.revision).toBe(revision + 2);
   });
 
-  it('does not change with keys, not even with those that look alike', () => {
+  it('is unaffected by user keys that resemble auth paths', () => {
     const member = new Applier(nobody);
     member.apply(entry(1, '/2/enabled', 'true'));
     const { revision } = member.auth;
@@ -98,7 +98,7 @@ describe('the state of auth', () => {
     expect(member.auth.enabled).toBe(true);
   });
 
-  it('comes and goes with a snapshot', () => {
+  it('is replaced when a snapshot is restored', () => {
     const off = new Applier(nobody);
     off.apply(entry(1, '/1/a', '1'));
     const on = new Applier(nobody);

@@ -7,15 +7,15 @@ function all(queue: FairQueue<string>): string[] {
   return jobs;
 }
 
-describe('turns', () => {
-  it('go round among those who ask, each in the order of asking', () => {
+describe('FairQueue', () => {
+  it("serves requesters round-robin, and each requester's jobs in order", () => {
     const queue = new FairQueue<string>(10);
     for (const job of ['a1', 'a2', 'a3', 'b1', 'c1', 'b2']) queue.add([job.charAt(0)], job);
 
     expect(all(queue)).toEqual(['a1', 'b1', 'c1', 'a2', 'b2', 'a3']);
   });
 
-  it('of an address are shared by its users', () => {
+  it("shares an address's turns among its users", () => {
     const queue = new FairQueue<string>(10);
     for (const job of ['ax1', 'ax2', 'ay1', 'az1', 'bx1'])
       queue.add([job.charAt(0), job.charAt(1)], job);
@@ -23,7 +23,7 @@ describe('turns', () => {
     expect(all(queue)).toEqual(['ax1', 'bx1', 'ay1', 'az1', 'ax2']);
   });
 
-  it('are given up by who wants most when there is no room', () => {
+  it('evicts a job of the heaviest requester when it is full', () => {
     const queue = new FairQueue<string>(3);
     for (const job of ['a1', 'a2', 'a3']) queue.add(['a'], job);
 

@@ -37,8 +37,8 @@ const read = (key: string): Parameters<Gate['mayAccess']>[1] => {
   return { method: 'GET', key, recursive: false };
 };
 
-describe('the gate', () => {
-  it('allows everything while auth is off, whatever the header says', async () => {
+describe('Gate', () => {
+  it('allows everything while auth is disabled, regardless of the header', async () => {
     const { gate: made, backend, hasher } = gate();
     backend.apply(setFile('/2/enabled', 'false'));
 
@@ -49,17 +49,17 @@ describe('the gate', () => {
   });
 
   it.each([
-    ['a guest what guests may', undefined, '/g', 'allowed'],
-    ['an empty header what guests may', '', '/g', 'allowed'],
-    ['a guest nothing else', undefined, '/b', 'refused'],
-    ['a user what one of the roles permits', as('bob', 'pw'), '/b/x', 'allowed'],
-    ['a user nothing else, not even what guests may', as('bob', 'pw'), '/g', 'refused'],
-    ['root everything', as('root', 'r'), '/x', 'allowed'],
-    ['a wrong password nothing, not even what guests may', as('bob', 'no'), '/g', 'refused'],
-    ['an unknown user nothing', as('none', 'pw'), '/g', 'refused'],
-    ['an unknown user whose name is a method nothing', as('constructor', 'x'), '/g', 'refused'],
-    ['a broken header nothing', 'Basic ?', '/g', 'refused'],
-  ])('allows %s', async (_what, header, key, expected) => {
+    ['a guest reading a guest key', undefined, '/g', 'allowed'],
+    ['an empty header reading a guest key', '', '/g', 'allowed'],
+    ['a guest reading another key', undefined, '/b', 'refused'],
+    ['a user reading a key that one of their roles permits', as('bob', 'pw'), '/b/x', 'allowed'],
+    ['a user reading a key that only guests may read', as('bob', 'pw'), '/g', 'refused'],
+    ['root reading any key', as('root', 'r'), '/x', 'allowed'],
+    ['a wrong password reading a guest key', as('bob', 'no'), '/g', 'refused'],
+    ['an unknown user', as('none', 'pw'), '/g', 'refused'],
+    ['an unknown user named like an Object method', as('constructor', 'x'), '/g', 'refused'],
+    ['a malformed header', 'Basic ?', '/g', 'refused'],
+  ])('decides correctly for %s', async (_what, header, key, expected) => {
     const { gate: made } = gate();
 
     expect(await made.mayAccess(header, read(key))).toBe(expected);
@@ -72,13 +72,13 @@ describe('the gate', () => {
     [undefined, 'refused'],
     ['', 'refused'],
     ['Bearer x', 'refused'],
-  ])('takes %j for root: %s', async (header, expected) => {
+  ])('checks the header %j for root: %s', async (header, expected) => {
     const { gate: made } = gate();
 
     expect(await made.isRoot(header)).toBe(expected);
   });
 
-  it('says that it is busy instead of guessing', async () => {
+  it('reports busy when the hasher is overloaded', async () => {
     const { gate: made, hasher } = gate();
     hasher.answer = undefined;
 
@@ -88,7 +88,7 @@ describe('the gate', () => {
     expect([key, root]).toEqual(['busy', 'busy']);
   });
 
-  it('takes a client certificate for its user, where no header names another', async () => {
+  it('identifies the user by client certificate unless a header names one', async () => {
     const { gate: made, hasher } = gate();
     const bob = { commonName: 'bob' };
     const asked = [
@@ -117,7 +117,7 @@ describe('the gate', () => {
     expect(hasher.asked).toEqual(['r', 'no']);
   });
 
-  it('refuses a password that was changed while it was checked', async () => {
+  it('rejects a password that was changed during its verification', async () => {
     const { gate: made, backend, hasher } = gate();
     hasher.hold();
     const running = made.mayAccess(as('bob', 'pw'), read('/b'));
@@ -129,7 +129,7 @@ describe('the gate', () => {
     expect(hasher.asked).toEqual(['pw', 'pw']);
   });
 
-  it('lets in the password that is right by the time it is checked', async () => {
+  it('accepts a password that became valid during its verification', async () => {
     const { gate: made, backend, hasher } = gate();
     hasher.hold();
     const running = made.mayAccess(as('bob', 'new'), read('/b'));
@@ -140,7 +140,7 @@ describe('the gate', () => {
     expect(await running).toBe('allowed');
   });
 
-  it('goes by the roles that are there when the password has been checked', async () => {
+  it('uses the roles as they are after the verification', async () => {
     const { gate: made, backend, hasher } = gate();
     hasher.hold();
     const revoked = made.mayAccess(as('bob', 'pw'), read('/b'));
@@ -155,7 +155,7 @@ describe('the gate', () => {
     expect(await Promise.all([revoked, narrowed, root])).toEqual(['allowed', 'refused', 'refused']);
   });
 
-  it('lets nobody in who was removed meanwhile', async () => {
+  it('rejects a user who was deleted during the verification', async () => {
     const { gate: made, backend, hasher } = gate();
     hasher.hold();
     const running = made.isRoot(as('root', 'r'));
@@ -166,7 +166,7 @@ describe('the gate', () => {
     expect(await running).toBe('refused');
   });
 
-  it('lets nobody in whose password is remembered, once a role was taken away', async () => {
+  it('rejects a user with a cached password after their role is revoked', async () => {
     const { gate: made, backend } = gate();
     const before = await made.mayAccess(as('bob', 'pw'), read('/b'));
 

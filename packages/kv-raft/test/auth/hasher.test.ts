@@ -8,8 +8,8 @@ function hasher(): BcryptHasher {
   return made;
 }
 
-describe('the hasher', () => {
-  it('makes hashes of cost 10 with a salt of their own, which it finds right again', async () => {
+describe('BcryptHasher', () => {
+  it('creates salted hashes of cost 10 that it can verify', async () => {
     const bcrypt = hasher();
 
     const first = (await bcrypt.hash('pw')) ?? '';
@@ -27,13 +27,13 @@ describe('the hasher', () => {
     ['abc', '$2a$06$If6bvum7DFjUnE9p2uDeDu0YHzrHM6tf.iqN8.yx.jNN1ILEf7h0i'],
     ['rasmuslerdorf', '$2y$07$BCryptRequires22Chrcte/VlQH0piJtjXl.0t1XkA8pw9dMXTpOq'],
     [`é ${'x'.repeat(60)}`, '$2b$05$abcdefghijklmnopqrstuuq4oyQtXaE1eNyX2IywzcBFnJeWnG1ZS'],
-  ])('knows %j by %s', async (password, hash) => {
+  ])('hashes %j to %s', async (password, hash) => {
     const bcrypt = hasher();
 
     expect(await bcrypt.hashLike(password, hash)).toBe(hash);
   });
 
-  it('says of what is no hash that nothing fits', async () => {
+  it('returns an empty string if the reference is not a bcrypt hash', async () => {
     const bcrypt = hasher();
 
     const answers = await Promise.all(
@@ -43,7 +43,7 @@ describe('the hasher', () => {
     expect(answers).toEqual(['', '', '', '']);
   });
 
-  it('leaves the event loop to others', async () => {
+  it('does not block the event loop', async () => {
     const bcrypt = hasher();
     let turns = 0;
     let running = true;
@@ -59,7 +59,7 @@ describe('the hasher', () => {
     expect(turns).toBeGreaterThan(100);
   });
 
-  it('turns away what is more than 64 at once', async () => {
+  it('rejects jobs beyond 64 pending ones', async () => {
     const bcrypt = hasher();
 
     const all = Array.from({ length: 66 }, () => bcrypt.hashLike('x', 'no hash, no work'));
@@ -68,7 +68,7 @@ describe('the hasher', () => {
     expect(answers.filter((answer) => answer === undefined)).toHaveLength(2);
   });
 
-  it('lets nobody wait when it is closed', async () => {
+  it('resolves pending and new jobs with undefined once it is closed', async () => {
     const bcrypt = hasher();
     const waiting = bcrypt.hash('pw');
 

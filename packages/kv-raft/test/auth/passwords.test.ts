@@ -19,8 +19,8 @@ function passwords(): {
 
 const bob = { name: 'bob', password: 'pw' };
 
-describe('a password', () => {
-  it('that is right is asked of bcrypt once', async () => {
+describe('Passwords', () => {
+  it('caches a correct password', async () => {
     const { hasher, passwords: asked } = passwords();
 
     const verdicts = [
@@ -32,7 +32,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['pw']);
   });
 
-  it('that is wrong is asked every time, and stays wrong beside a right one', async () => {
+  it('never caches a wrong password', async () => {
     const { hasher, passwords: asked } = passwords();
     await asked.verify(bob, fakeHash('pw'));
     const guess = { name: 'bob', password: 'guess' };
@@ -46,7 +46,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['pw', 'guess', 'guess']);
   });
 
-  it('is asked anew after any change of users and roles', async () => {
+  it('verifies again after any change to users or roles', async () => {
     const { hasher, passwords: asked, change } = passwords();
     await asked.verify(bob, fakeHash('pw'));
 
@@ -56,7 +56,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['pw', 'pw']);
   });
 
-  it('that was checked while users changed is not remembered', async () => {
+  it('does not cache a password that was verified while users changed', async () => {
     const { hasher, passwords: asked, change } = passwords();
     hasher.hold();
     const running = asked.verify(bob, fakeHash('pw'));
@@ -71,7 +71,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['pw', 'other', 'pw']);
   });
 
-  it('remembered for one user and hash does not fit another', async () => {
+  it('does not apply a cached result to another user or hash', async () => {
     const { passwords: asked } = passwords();
     await asked.verify(bob, fakeHash('pw'));
 
@@ -82,7 +82,7 @@ describe('a password', () => {
     expect([other, changed, shifted]).toEqual(['wrong', 'wrong', 'wrong']);
   });
 
-  it('that many connections bring at once is one question', async () => {
+  it('shares one verification among concurrent identical requests', async () => {
     const { hasher, passwords: asked } = passwords();
     hasher.hold();
 
@@ -93,7 +93,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['pw']);
   });
 
-  it('of a user who does not exist costs as much, and is never right', async () => {
+  it('runs bcrypt for a nonexistent user too, and always fails', async () => {
     const { hasher, passwords: asked } = passwords();
 
     const verdict = await asked.verify({ name: 'none', password: '.' }, undefined);
@@ -103,7 +103,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual(['.', 'pw']);
   });
 
-  it('above 72 bytes is wrong without a question', async () => {
+  it('rejects a password over 72 bytes without running bcrypt', async () => {
     const { hasher, passwords: asked } = passwords();
     const long = 'é'.repeat(36);
 
@@ -114,7 +114,7 @@ describe('a password', () => {
     expect(hasher.asked).toEqual([long]);
   });
 
-  it('is not decided when there is too much to do', async () => {
+  it('reports busy when the hasher is overloaded', async () => {
     const { hasher, passwords: asked } = passwords();
     hasher.answer = undefined;
 
@@ -125,7 +125,7 @@ describe('a password', () => {
     expect([busy, later]).toEqual(['busy', 'right']);
   });
 
-  it('of one user leaves room for those of others', async () => {
+  it('limits pending guesses per user, so that other users get through', async () => {
     const { passwords: asked } = passwords();
     const guesses = Array.from({ length: 20 }, (_, i) => ({ name: 'bob', password: `guess${i}` }));
     const nobodies = guesses.map(({ password }, i) => ({ name: `nobody${i}`, password }));
@@ -146,7 +146,7 @@ describe('a password', () => {
     expect([verdicts.at(-1), later]).toEqual(['right', 'right']);
   });
 
-  it('of who comes from another address has its turn before a flood is over', async () => {
+  it('serves another address before a flood has been worked off', async () => {
     const { hasher, passwords: asked } = passwords();
     hasher.hold();
     const flood = Array.from({ length: 100 }, (_, i) => {
@@ -163,7 +163,7 @@ describe('a password', () => {
     expect(verdicts.filter((verdict) => verdict === 'wrong').length).toBeLessThan(50);
   });
 
-  it('is forgotten when 4096 others came after it', async () => {
+  it('evicts a cached password after 4096 newer ones', async () => {
     const { hasher, passwords: asked } = passwords();
     await asked.verify(bob, fakeHash('pw'));
 

@@ -44,7 +44,7 @@ describe('a pattern', () => {
     ['/a.c', '/abc', false],
     ['/a/../b', '/b', false],
     ['/a\0*', '/a', false],
-  ])('%j for reading %j: %s', (pattern, key, expected) => {
+  ])('%j permits reading %j: %s', (pattern, key, expected) => {
     const reads = permits(reader(pattern), { method: 'GET', key, ...single });
     const heads = permits(reader(pattern), { method: 'HEAD', key, ...single });
 
@@ -59,7 +59,7 @@ describe('a pattern', () => {
     ['/a/*', '/a/b', true],
     ['/*', '/', true],
     ['/a*', '/', false],
-  ])('%j for reading all below %j: %s', (pattern, key, expected) => {
+  ])('%j permits reading %j recursively: %s', (pattern, key, expected) => {
     const access: KeyAccess = { method: 'GET', key, ...deep };
 
     expect(permits(reader(pattern), access)).toBe(expected);
@@ -74,20 +74,20 @@ describe('a pattern', () => {
     ['DELETE', '/a', '/a', deep, false],
     ['DELETE', '/a', '/a', single, true],
     ['POST', '/a', '/a', single, true],
-  ] as const)('%s under %j on %j %j: %s', (method, pattern, key, how, expected) => {
+  ] as const)('permits %s with %j on %j %j: %s', (method, pattern, key, how, expected) => {
     expect(permits(writer(pattern), { method, key, ...how })).toBe(expected);
   });
 });
 
 describe('a role', () => {
-  it('that may read may not write, and the other way round', () => {
+  it('keeps read and write permissions separate', () => {
     const reads = permits(reader('/*'), { method: 'PUT', key: '/a', ...single });
     const writes = permits(writer('/*'), { method: 'GET', key: '/a', ...single });
 
     expect([reads, writes]).toEqual([false, false]);
   });
 
-  it('permits nothing to a method that nobody knows, not even with every pattern', () => {
+  it('permits nothing for an unknown method, even with wildcard patterns', () => {
     const all = { role: 'r', kv: { read: ['*'], write: ['*'] } };
     const methods = [
       'PATCH',
@@ -102,11 +102,11 @@ describe('a role', () => {
     expect(allowed).toEqual([]);
   });
 
-  it('named root permits everything', () => {
+  it('permits everything if it is root', () => {
     expect(permits(rootRole, { method: 'DELETE', key: '/', ...deep })).toBe(true);
   });
 
-  it('whose patterns all begin elsewhere never permits a key', () => {
+  it('never permits a key outside the prefixes of its patterns', () => {
     const segment = fc.string({ minLength: 1 }).filter((text) => !text.includes('/'));
     const key = fc.array(segment, { minLength: 1 }).map((parts) => `/b/${parts.join('/')}`);
     const pattern = fc.string().map((rest) => `/a${rest}`);

@@ -47,8 +47,8 @@ async function files(fs: DiskFs, ...folders: string[]): Promise<Record<string, s
   return found;
 }
 
-describe('a backup', () => {
-  it('holds every entry, those not known to be committed too, under ids of its own', async () => {
+describe('backUp', () => {
+  it('copies all entries, including uncommitted ones, under new IDs', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
     await save(storage, [entries(3, 6, 2)], hard(2, 4, 'a1'));
 
@@ -65,7 +65,7 @@ describe('a backup', () => {
     expect(new Set([...Object.values(result.identity), ...Object.values(identity)]).size).toBe(4);
   });
 
-  it('of two runs has different ids', async () => {
+  it('generates different IDs for each backup', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 1, 1), hardState: hard(1, 1) });
 
@@ -76,7 +76,7 @@ describe('a backup', () => {
     expect(second.identity.memberId).not.toBe(first.identity.memberId);
   });
 
-  it('begins with the newest snapshot where the log does not reach back', async () => {
+  it('copies the newest snapshot and only the entries after it', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 1, 1), hardState: hard(1, 1) });
     for (let last = 10; last <= 40; last += 10) {
       await save(storage, [entries(last - 8, last + 1, 1)], hard(1, last));
@@ -92,7 +92,7 @@ describe('a backup', () => {
     expect(recovered.hardState.commit).toBe(40);
   });
 
-  it('passes over a damaged snapshot, and renames nothing', async () => {
+  it('skips a corrupt snapshot without renaming it', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 9, 1), hardState: hard(1, 9) });
     await snapshot(storage, { index: 4, term: 1 }, 'state 4');
     await snapshot(storage, { index: 8, term: 1 }, 'state 8');
@@ -109,7 +109,7 @@ describe('a backup', () => {
     expect(await files(disk, walFolder, snapFolder)).toEqual(before);
   });
 
-  it('of a running member leaves half a write out and the member undisturbed', async () => {
+  it('omits a partial write and does not disturb a running member', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
     await save(storage, [entries(4, 4, 1)], hard(1, 4));
     const [segment = ''] = await disk.list(walFolder);
@@ -130,7 +130,7 @@ describe('a backup', () => {
     expect((await disk.list(walFolder)).filter((name) => name.endsWith('.broken'))).toEqual([]);
   });
 
-  it('looks again when a running member drops a file meanwhile', async () => {
+  it('retries if a running member deletes a file during the backup', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
     const list = disk.list.bind(disk);
@@ -145,7 +145,7 @@ describe('a backup', () => {
     expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
   });
 
-  it('has its log where --backup-wal-dir says, and reads it where --wal-dir says', async () => {
+  it('reads the log from --wal-dir and writes it to --backup-wal-dir', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) }, { walDir: '/wal' });
 
@@ -159,8 +159,8 @@ describe('a backup', () => {
   });
 });
 
-describe('a backup is refused', () => {
-  it('where a member is already, which stays', async () => {
+describe('backUp errors', () => {
+  it('rejects a target that already contains a member, and leaves it intact', async () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'to', 'member'), { recursive: true });
     const to = { dataDir: join(folder, 'to') };
@@ -176,7 +176,7 @@ describe('a backup is refused', () => {
     expect(await realDiskFs.list(to.dataDir)).toEqual(['member']);
   });
 
-  it('of a directory without a member, with what to name', async () => {
+  it('rejects a source without a member, and names the flag to use', async () => {
     const folder = temporaryFolder();
     const to = { dataDir: join(folder, 'to') };
 
@@ -190,9 +190,9 @@ describe('a backup is refused', () => {
   });
 
   it.each([
-    ['with a damaged log', 'E_WAL_DAMAGED'],
-    ['whose snapshots are gone', 'E_SNAPSHOT_MISSING'],
-  ])('of a member %s', async (what, code) => {
+    ['with a corrupt log', 'E_WAL_DAMAGED'],
+    ['whose snapshots are missing', 'E_SNAPSHOT_MISSING'],
+  ])('rejects a member %s', async (what, code) => {
     const { disk, storage } = await openNew(
       { entries: entries(1, 1, 1), hardState: hard(1, 1) },
       { maxWals: 1 },

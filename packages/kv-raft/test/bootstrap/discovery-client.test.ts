@@ -55,8 +55,8 @@ function token(size: string, ...seats: readonly Seat[]) {
 
 const other: Seat = ['1', 'n0=http://127.0.0.1:1'];
 
-describe('the requests of discovery', () => {
-  it('are etcd’s, in etcd’s order', async () => {
+describe('discovery requests', () => {
+  it('sends the same requests as etcd, in the same order', async () => {
     await using directory = await temporaryDirectory();
     const seats: Seat[] = [];
     await using service = await fakeHttp((asked) => {
@@ -93,7 +93,7 @@ describe('the requests of discovery', () => {
     });
   });
 
-  it('follow redirects, with method and body', async () => {
+  it('follows redirects', async () => {
     await using directory = await temporaryDirectory();
     const own: Seat = [memberId(['http://127.0.0.1:9'], 'x'), 'n1=http://127.0.0.1:9'];
     await using target = await fakeHttp((asked) => token('1', own)(asked));
@@ -108,7 +108,7 @@ describe('the requests of discovery', () => {
     expect(target.asked.length).toBe(service.asked.length);
   });
 
-  it('to a URL with a slash at its end do not double it', async () => {
+  it('does not double the trailing slash of the discovery URL', async () => {
     await using directory = await temporaryDirectory();
     await using service = await fakeHttp(() => ({ status: 404, body: 'gone' }));
 
@@ -117,7 +117,7 @@ describe('the requests of discovery', () => {
     expect(service.asked[0]).toMatch(/^GET \/T\/_config\/size\?/);
   });
 
-  it('take the own key away when the last seat went to another at the last moment', async () => {
+  it('deletes its registration if another member takes the last slot first', async () => {
     await using directory = await temporaryDirectory();
     const seats: Seat[] = [other];
     await using service = await fakeHttp((asked) => {
@@ -133,7 +133,7 @@ describe('the requests of discovery', () => {
     expect(service.asked.at(-1)).toBe(`DELETE /T/${memberId(['http://127.0.0.1:9'], url)}`);
   });
 
-  it('are repeated after a 5xx', async () => {
+  it('retries after a 5xx response', async () => {
     await using directory = await temporaryDirectory();
     let failures = 2;
     await using service = await fakeHttp((asked) =>
@@ -147,7 +147,7 @@ describe('the requests of discovery', () => {
   });
 });
 
-describe('discovery fails for good (E_DISCOVERY) when', () => {
+describe('permanent discovery failures (E_DISCOVERY)', () => {
   it.each([
     [
       'the token is unknown',
@@ -155,27 +155,27 @@ describe('discovery fails for good (E_DISCOVERY) when', () => {
       'discovery: token not found or expired',
     ],
     [
-      'the answer is no etcd’s',
+      'the response is not from etcd',
       { status: 404, body: '<html>404' },
       'discovery: bad discovery endpoint)',
     ],
     [
-      'it is an etcd without its v2 API',
+      'the server is an etcd without the v2 API',
       { status: 404, body: '404 page not found\n' },
       'bad discovery endpoint: the path was not found; etcd 3.4 and 3.5 need --enable-v2',
     ],
     [
-      'the size is no number',
+      'the size is negative',
       { body: '{"node":{"key":"/s","value":"-1"}}' },
       'discovery: size key is bad',
     ],
     ['the size is 0', { body: '{"node":{"key":"/s","value":"0"}}' }, 'discovery: size key is bad'],
     [
-      'etcd says another error',
+      'etcd returns any other error',
       { status: 401, body: '{"errorCode":110,"message":"auth","cause":"who?","index":0}' },
       '110: auth (who?)',
     ],
-  ])('%s', async (_when, answer, why) => {
+  ])('fails when %s', async (_when, answer, why) => {
     await using directory = await temporaryDirectory();
     await using service = await fakeHttp(() => answer);
 
@@ -188,9 +188,9 @@ describe('discovery fails for good (E_DISCOVERY) when', () => {
   });
 
   it.each([
-    ['two members have one name', 'n1=http://127.0.0.1:2', 'duplicated name'],
-    ['a registration is no URL', 'n2=nowhere', 'discovery: invalid URL'],
-  ])('%s', async (_when, value, why) => {
+    ['two members have the same name', 'n1=http://127.0.0.1:2', 'duplicated name'],
+    ['a registration has an invalid URL', 'n2=nowhere', 'discovery: invalid URL'],
+  ])('fails when %s', async (_when, value, why) => {
     await using directory = await temporaryDirectory();
     const first: Seat = ['1', 'n1=http://127.0.0.1:1'];
     await using service = await fakeHttp(token('2', first, ['2', value]));
@@ -203,7 +203,7 @@ describe('discovery fails for good (E_DISCOVERY) when', () => {
     });
   });
 
-  it('the own id is registered and this directory knows nothing of it', async () => {
+  it('fails when the member ID is registered but the data directory has no record of it', async () => {
     await using directory = await temporaryDirectory();
     await using service = await fakeHttp((asked) =>
       asked.startsWith('PUT')
@@ -222,13 +222,13 @@ describe('discovery fails for good (E_DISCOVERY) when', () => {
   });
 });
 
-describe('against a real store', () => {
+describe('discovery against a real store', () => {
   async function issue(url: string, size: number): Promise<string> {
     await form(url, 'PUT', '/v2/keys/tokens/T/_config/size', `value=${size}`);
     return `${url}/v2/keys/tokens/T`;
   }
 
-  it('the first ones to come form the cluster; one too many takes its key away', async () => {
+  it('forms the cluster from the first members and keeps no key for an extra one', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await issue(store.url, 2);
@@ -248,7 +248,7 @@ describe('against a real store', () => {
     expect(keys).toHaveLength(2);
   });
 
-  it('a member that was killed while it waited goes on waiting with its own seat', async () => {
+  it('reuses the registration of a member that was killed while waiting', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await issue(store.url, 2);
@@ -274,7 +274,7 @@ describe('against a real store', () => {
     ]);
   });
 
-  it('a proxy reads the token and never registers', async () => {
+  it('lets a proxy read the token without registering', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
     const url = await issue(store.url, 1);

@@ -18,8 +18,8 @@ function until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> 
   return poll(look, { what, timeoutMs: 30_000, clock: systemClock });
 }
 
-describe('one member of three with -force-new-cluster', () => {
-  it('keeps data and ids, writes again, and turns the former members away as removed', async () => {
+describe('-force-new-cluster on one of three members', () => {
+  it('keeps data and IDs, accepts writes, and rejects former members as removed', async () => {
     await using directory = await temporaryDirectory();
     const [a, b, c] = await planCluster(directory.path, ['a', 'b', 'c']);
     const all = await Promise.all([a!, b!, c!].map(({ words }) => start(words)));
@@ -27,7 +27,7 @@ describe('one member of three with -force-new-cluster', () => {
       const { status } = await form(a!.url, 'PUT', '/v2/keys/kept', 'value=yes');
       return status < 300 ? true : undefined;
     });
-    await until('what all have published', async () => {
+    await until('all members to publish their attributes', async () => {
       const members = await membersOf(a!.url);
       return members.every(({ name }) => name !== '') ? true : undefined;
     });
@@ -39,7 +39,7 @@ describe('one member of three with -force-new-cluster', () => {
     const written = await form(a!.url, 'PUT', '/v2/keys/new', 'value=1');
     let removed = 0;
     const former = await start(b!.words, undefined, { onRemoved: () => void (removed += 1) });
-    await until('the word that b was removed', () => Promise.resolve(removed > 0 || undefined));
+    await until('b to learn that it was removed', () => Promise.resolve(removed > 0 || undefined));
     await former.stop({ graceMs: 0 });
     await forced.stop({ graceMs: 0 });
     const again = await start(a!.words);
@@ -56,8 +56,8 @@ describe('one member of three with -force-new-cluster', () => {
   });
 });
 
-describe('a backup with -force-new-cluster', () => {
-  it('has the data under new ids, and the peer URLs that it was given', async () => {
+describe('-force-new-cluster on a backup', () => {
+  it('restores the data under new IDs with the configured peer URLs', async () => {
     await using directory = await temporaryDirectory();
     const [a] = await planCluster(directory.path, ['a']);
     const first = await start(a!.words);
@@ -104,8 +104,8 @@ function decreed(entries: readonly Entry[]): string[] {
   });
 }
 
-describe('the decree', () => {
-  it('removes the others by their numeric order, behind entries not known as committed', () => {
+describe('forced membership changes', () => {
+  it('removes the other members in numeric ID order, after the uncommitted entries', () => {
     const write: Entry = {
       index: 4,
       term: 3,
@@ -127,7 +127,7 @@ describe('the decree', () => {
     expect(state.hardState).toEqual({ term: 4, vote: undefined, commit: 6 });
   });
 
-  it('counts the members of the snapshot and the changes behind it', () => {
+  it('accounts for the members in the snapshot and the changes after it', () => {
     const meta = { index: 7, term: 2, voters: ['a', 'b', 'c'] };
     const entries = [
       membership(6, 'add', 'gone'),
@@ -141,7 +141,7 @@ describe('the decree', () => {
     expect(decreed(appended)).toEqual(['11/4 remove c', '12/4 remove d']);
   });
 
-  it('adds a member that is not in the list, as after a backup, under etcd’s own URLs', () => {
+  it('adds the local member with etcd’s default URLs if it is missing, as after a backup', () => {
     const { appended } = standalone(recovered({ entries: [membership(1, 'add', 'x')] }));
 
     const [first] = appended;
@@ -152,7 +152,7 @@ describe('the decree', () => {
     ]);
   });
 
-  it('counts a member that was announced, and not yet a voter', () => {
+  it('adds the local member if it was announced but is not yet a voter', () => {
     const entries = [membership(1, 'add', 'x'), membership(2, 'update', 'a')];
 
     const { appended } = standalone(recovered({ entries }));
@@ -160,7 +160,7 @@ describe('the decree', () => {
     expect(decreed(appended)).toEqual(['3/4 add a', '4/4 remove x']);
   });
 
-  it('lets a learner vote that goes on alone, and removes other learners', () => {
+  it('promotes the local member if it is a learner, and removes other learners', () => {
     const meta = { index: 7, term: 2, voters: ['b'], learners: ['c'] };
     const entries = [membership(8, 'remove', 'b'), membership(9, 'addLearner', 'a')];
 
@@ -169,7 +169,7 @@ describe('the decree', () => {
     expect(decreed(appended)).toEqual(['10/4 add a', '11/4 remove c']);
   });
 
-  it('removes also who was announced before the snapshot', async () => {
+  it('removes a member that was announced before the snapshot', async () => {
     const applier = new Applier(nobody);
     for (const one of [membership(1, 'add', 'a'), membership(2, 'update', 'x')]) applier.apply(one);
     const meta = { index: 2, term: 1, voters: ['a'] };
@@ -181,7 +181,7 @@ describe('the decree', () => {
     expect(decreed(state.entries)).toEqual(['3/4 remove x']);
   });
 
-  it('is empty for a member that is alone, which then has all of its log', () => {
+  it('appends nothing for a sole member, and commits its entire log', () => {
     const entries = [membership(1, 'add', 'a'), membership(2, 'update', 'a')];
 
     const { state, appended } = standalone(

@@ -53,7 +53,7 @@ const listed = (id: string, url: string, clientURLs: readonly string[] = []): ob
 });
 
 describe('joining a running cluster', () => {
-  it('takes ids from the cluster, also those above 2^53', async () => {
+  it('adopts the cluster’s IDs, including those above 2^53', async () => {
     await using old = await peer((url) => [
       listed('18446744073709551615', url),
       listed('9007199254740993', ownUrl),
@@ -72,7 +72,7 @@ describe('joining a running cluster', () => {
     });
   });
 
-  it('is refused when nobody answers: E_JOIN', async () => {
+  it('fails with E_JOIN when no peer responds', async () => {
     const attempt = planJoin(config(`old=http://127.0.0.1:1,new=${ownUrl}`), { dialMap });
 
     await expect(attempt).rejects.toMatchObject({
@@ -82,9 +82,19 @@ describe('joining a running cluster', () => {
   });
 
   it.each([
-    ['the counts differ', 1, ownUrl, /member count is unequal: .* has 1 members, .* lists 2/],
-    ['a member is another', 2, 'http://127.0.0.1:8', /unmatched member while checking PeerURLs/],
-  ])('is refused when %s: E_JOIN', async (_when, count, second, message) => {
+    [
+      'the member counts differ',
+      1,
+      ownUrl,
+      /member count is unequal: .* has 1 members, .* lists 2/,
+    ],
+    [
+      'the peer URLs do not match',
+      2,
+      'http://127.0.0.1:8',
+      /unmatched member while checking PeerURLs/,
+    ],
+  ])('fails with E_JOIN when %s', async (_when, count, second, message) => {
     await using old = await peer((url) => [listed('1', url), listed('2', second)].slice(0, count));
 
     const attempt = planJoin(config(`old=${old.url},new=${ownUrl}`), { dialMap });
@@ -95,7 +105,7 @@ describe('joining a running cluster', () => {
     });
   });
 
-  it('is refused for a member that was there before: E_BOOTSTRAPPED_BEFORE', async () => {
+  it('fails with E_BOOTSTRAPPED_BEFORE for a member that has run before', async () => {
     await using old = await peer((url) => [
       listed('1', url),
       listed('2', ownUrl, ['http://127.0.0.1:7']),
@@ -106,7 +116,7 @@ describe('joining a running cluster', () => {
     await expect(attempt).rejects.toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
   });
 
-  it('is refused together with discovery: E_BOOTSTRAP_FLAGS', async () => {
+  it('fails with E_BOOTSTRAP_FLAGS when combined with discovery', async () => {
     const read = readConfig(['-discovery=http://d/T', '-initial-cluster-state=existing'], {});
     if (read.kind === 'exit') throw new Error(read.stderr);
 
@@ -119,8 +129,8 @@ describe('joining a running cluster', () => {
   });
 });
 
-describe('a new member whose id the others know', () => {
-  it('has lost its data if it had published itself: E_BOOTSTRAPPED_BEFORE', async () => {
+describe('bootstrapping a member whose ID its peers already know', () => {
+  it('fails with E_BOOTSTRAPPED_BEFORE if the member has published its attributes', async () => {
     let ownId = '';
     await using old = await peer((url) => [
       listed('1', url),
@@ -139,7 +149,7 @@ describe('a new member whose id the others know', () => {
     });
   });
 
-  it('starts if it never published itself, or if nobody answers', async () => {
+  it('succeeds if the member never published its attributes, or if no peer responds', async () => {
     let ownId = '';
     await using old = await peer((url) => [
       listed('1', url),

@@ -8,8 +8,8 @@ const three = new Map([
   ['c', ['http://127.0.0.1:23680']],
 ]);
 
-describe('the plan of a new cluster', () => {
-  it('has etcd’s ids, and its members by numeric id', () => {
+describe('planNewCluster', () => {
+  it('computes the same IDs as etcd and sorts members by numeric ID', () => {
     const plan = planNewCluster(own, three, 'tok1');
 
     expect(plan).toEqual({
@@ -26,13 +26,13 @@ describe('the plan of a new cluster', () => {
 
   it.each([
     [
-      'the own name is missing',
+      'the local name is missing',
       { ...own, name: 'x' },
       three,
       'couldn\'t find local name "x" in the initial cluster configuration',
     ],
     [
-      'the own URLs differ',
+      'the local peer URLs differ',
       { ...own, initialAdvertisePeerUrls: ['http://127.0.0.1:1'] },
       three,
       '--initial-cluster must include a=http://127.0.0.1:1 given --initial-advertise-peer-urls=http://127.0.0.1:1. Forgot to set --initial-cluster or --initial-advertise-peer-urls? If you want to use discovery service, please set --discovery flag',
@@ -43,7 +43,7 @@ describe('the plan of a new cluster', () => {
       new Map([...three, ['d', ['http://127.0.0.1:23480']]]),
       'initial cluster a=http://127.0.0.1:23480,b=http://127.0.0.1:23580,c=http://127.0.0.1:23680,d=http://127.0.0.1:23480 has duplicate url',
     ],
-  ])('is refused when %s: E_BOOTSTRAP_FLAGS', (_when, config, cluster, message) => {
+  ])('fails with E_BOOTSTRAP_FLAGS when %s', (_when, config, cluster, message) => {
     const attempt = (): unknown => planNewCluster(config, cluster, 'tok1');
 
     expect(attempt).toThrow(expect.objectContaining({ code: 'E_BOOTSTRAP_FLAGS', message }));

@@ -43,8 +43,8 @@ function resolve(
   return srvCluster({ domain, suffix, name: 'me', peerUrls, names: names(records), logger: log });
 }
 
-describe('the cluster that SRV records name', () => {
-  it('is one of several of a domain, when its services have a name', async () => {
+describe('srvCluster', () => {
+  it('selects one of several clusters in a domain by its service name suffix', async () => {
     const records = {
       '_etcd-server._tcp.example.com': [target('n1.example.com.')],
       '_etcd-server-east._tcp.example.com': [target('n2.example.com.')],
@@ -55,7 +55,7 @@ describe('the cluster that SRV records name', () => {
     expect([...cluster]).toEqual([['me', ['http://n2.example.com:2380']]]);
   });
 
-  it('has the own name for the target at the own address, and numbers for the others', async () => {
+  it('names the target at the local address after this member, and numbers the others', async () => {
     const records = {
       '_etcd-server._tcp.example.com': [
         target('n1.example.com.'),
@@ -73,7 +73,7 @@ describe('the cluster that SRV records name', () => {
     ]);
   });
 
-  it('is made of both services, https of the one and http of the other', async () => {
+  it('combines the https and http services', async () => {
     const records = {
       '_etcd-server-ssl._tcp.example.com': [target('n1.example.com'), target('v6.example.com', 7)],
       '_etcd-server._tcp.example.com': [target('n2.example.com')],
@@ -88,7 +88,7 @@ describe('the cluster that SRV records name', () => {
     ]);
   });
 
-  it('leaves out targets without an address, and says so', async () => {
+  it('skips targets that do not resolve, with a warning', async () => {
     const log = new RecordingLog();
     const records = {
       '_etcd-server._tcp.example.com': [target('ghost.example.com.'), target('n1.example.com.')],
@@ -104,7 +104,7 @@ describe('the cluster that SRV records name', () => {
     });
   });
 
-  it('is used all the same when a record’s scheme is not the advertised one, with a word', async () => {
+  it('logs an error but continues if a record’s scheme differs from the advertised one', async () => {
     const log = new RecordingLog();
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
@@ -116,7 +116,7 @@ describe('the cluster that SRV records name', () => {
     );
   });
 
-  it('does not exist when neither service has records: E_DISCOVERY names both', async () => {
+  it('fails with E_DISCOVERY, naming both services, if neither has records', async () => {
     const attempt = resolve({}, ['http://10.0.0.1:2380']);
 
     await expect(attempt).rejects.toMatchObject({
@@ -130,7 +130,7 @@ describe('the cluster that SRV records name', () => {
     });
   });
 
-  it('cannot be found by a member whose own host name is unknown: E_DISCOVERY', async () => {
+  it('fails with E_DISCOVERY if the local host name does not resolve', async () => {
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
     const attempt = resolve(records, ['http://nobody.example.com:2380']);
@@ -142,7 +142,7 @@ describe('the cluster that SRV records name', () => {
   });
 });
 
-describe('two lists of URLs', () => {
+describe('sameAddresses', () => {
   it.each([
     [['http://n1.example.com:1'], ['http://10.0.0.1:1'], true],
     [
@@ -158,13 +158,13 @@ describe('two lists of URLs', () => {
     // On another machine, localhost is a different host.
     [['http://localhost:1'], ['http://127.0.0.1:1'], false],
     [['http://localhost:1'], ['http://localhost:1'], true],
-  ])('%j and %j are the same: %s', async (a, b, wanted) => {
+  ])('compares %j with %j as %s', async (a, b, wanted) => {
     expect(await sameAddresses(a, b, names({}))).toBe(wanted);
   });
 });
 
 describe('-discovery-srv', () => {
-  it('starts a cluster of what a DNS server answers', async () => {
+  it('starts a cluster from the records of a DNS server', async () => {
     await using directory = await temporaryDirectory();
     const ports = await freePorts(4);
     await using dns = await startDns({
@@ -211,7 +211,7 @@ describe('-discovery-srv', () => {
     expect(written.status).toBe(201);
   });
 
-  it('refuses a member that no record leads to: E_DISCOVERY', async () => {
+  it('fails with E_DISCOVERY if no record resolves to the member', async () => {
     await using directory = await temporaryDirectory();
     const words = ['-name', 'a', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
     const ports = [
@@ -238,7 +238,7 @@ describe('-discovery-srv', () => {
     });
   });
 
-  it('gives a proxy the peers, itself among them or not', async () => {
+  it('gives a proxy the peer URLs even if it has no record itself', async () => {
     await using directory = await temporaryDirectory();
     const words = ['-proxy', 'on', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
     const urls = ['-initial-advertise-peer-urls', 'http://10.9.9.9:1'];
@@ -254,7 +254,7 @@ describe('-discovery-srv', () => {
   });
 });
 
-it('an initial cluster of names is that of the advertised addresses', async () => {
+it('accepts host names in -initial-cluster that resolve to the advertised addresses', async () => {
   await using directory = await temporaryDirectory();
   const words = [
     '-name',

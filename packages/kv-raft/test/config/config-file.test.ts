@@ -7,7 +7,7 @@ import { etcd } from '../../src/config/flags.js';
 const load = (text: string) => readConfigFile(etcd, 'c.yml', parseConfigText(text));
 const valueOf = (text: string, flag: string) => load(text).values.get(flag)?.value;
 
-describe('a configuration file', () => {
+describe('configuration file', () => {
   it.each([
     ['enable-pprof: yes', 'enable-pprof', 'true'],
     ['max-wals: 1\nmax-wals: 2', 'max-wals', '2'],
@@ -20,7 +20,7 @@ describe('a configuration file', () => {
     ['grpc-keepalive-interval: 10000000000', 'grpc-keepalive-interval', '10000000000ns'],
     ['auto-compaction-retention: "1000"', 'auto-compaction-retention', '1000'],
     ['feature-gates: InitialCorruptCheck=true', 'feature-gates', 'InitialCorruptCheck=true'],
-  ])('%j is taken', (text, flag, value) => {
+  ])('accepts %j', (text, flag, value) => {
     expect(valueOf(text, flag)).toBe(value);
   });
 
@@ -31,29 +31,29 @@ describe('a configuration file', () => {
     ['snapshot-count: "5000"', 'snapshot-count must be an integer, without quotes'],
     ['grpc-keepalive-interval: 10s', 'must be a number of nanoseconds'],
     ['enable-pprof: "yes"', 'enable-pprof must be true or false'],
-  ])('%j is refused', (text, why) => {
+  ])('rejects %j', (text, why) => {
     expect(() => load(text)).toThrow(why);
   });
 
   it.each(['', '\n', '# name: one\n', '---\n', '---\n# name: one\n...\n'])(
-    '%j leaves all defaults',
+    'keeps all defaults for %j',
     (text) => {
       expect(load(text)).toEqual({ path: 'c.yml', values: new Map(), warnings: [] });
     },
   );
 
   it.each([
-    ['CR line ends among others', 'max-wals: 1\rname: one\n'],
+    ['mixed CR and LF line endings', 'max-wals: 1\rname: one\n'],
     ['a second document, which is ignored', 'name: one\n---\nname: two\n'],
-  ])('may have %s', (_what, text) => {
+  ])('allows %s', (_what, text) => {
     expect(valueOf(text, 'name')).toBe('one');
   });
 
-  it('with invalid YAML is refused, with the position', () => {
+  it('rejects invalid YAML and reports the position', () => {
     expect(() => load('name: one\nlog-outputs: [a\n')).toThrow(/at line \d, column \d/);
   });
 
-  it('with very many unknown settings gets hints for the first hundred', () => {
+  it('suggests names for only the first 100 unknown settings', () => {
     const { warnings } = load(
       Array.from({ length: 101 }, (_, i) => `snapshot-count${i}: 1`).join('\n'),
     );
@@ -62,7 +62,7 @@ describe('a configuration file', () => {
     expect(warnings.filter((one) => one.includes('Did you mean'))).toHaveLength(100);
   });
 
-  it('has certificates in their sections alone, so an https address lacks one that is elsewhere', () => {
+  it('ignores certificates outside their section, so an https URL is rejected', () => {
     const file = load('cert-file: /c\nkey-file: /k\nlisten-client-urls: https://127.0.0.1:1');
 
     expect(file.warnings).toEqual([

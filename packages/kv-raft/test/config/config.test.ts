@@ -15,7 +15,7 @@ function config(words: readonly string[], environment: Environment = {}): Server
 
 function refusal(words: readonly string[], environment: Environment = {}): [number, string] {
   const read = readConfig(words, environment);
-  if (read.kind === 'config') throw new Error('taken');
+  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
   return [read.code, read.stderr.split('\n')[0] ?? ''];
 }
 
@@ -72,20 +72,23 @@ const refused: readonly (readonly [string, string])[] = [
   ['experimental-auto-compaction-retention', '1'],
 ];
 
-describe('a flag that is there', () => {
-  it.each(honoured)('-%s=%s counts, on the line and as a variable', (name, value, wanted) => {
-    const none = config([]);
+describe('supported flags', () => {
+  it.each(honoured)(
+    'applies -%s=%s from the command line and from the environment',
+    (name, value, wanted) => {
+      const none = config([]);
 
-    const byFlag = config([`-${name}=${value}`]);
-    const byVariable = config([], { [variable(name)]: value });
+      const byFlag = config([`-${name}=${value}`]);
+      const byVariable = config([], { [variable(name)]: value });
 
-    const [field = ''] = Object.keys(wanted);
-    expect(byFlag).toMatchObject(wanted);
-    expect(byVariable).toMatchObject(wanted);
-    expect(none[field as keyof ServerConfig]).not.toEqual(Object.values(wanted)[0]);
-  });
+      const [field = ''] = Object.keys(wanted);
+      expect(byFlag).toMatchObject(wanted);
+      expect(byVariable).toMatchObject(wanted);
+      expect(none[field as keyof ServerConfig]).not.toEqual(Object.values(wanted)[0]);
+    },
+  );
 
-  it('-listen-client-urls counts together with what it advertises', () => {
+  it('applies -listen-client-urls when -advertise-client-urls is also set', () => {
     const read = config([], {
       ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379',
       ETCD_ADVERTISE_CLIENT_URLS: 'http://10.0.0.1:2379',
@@ -95,8 +98,8 @@ describe('a flag that is there', () => {
   });
 });
 
-describe('a flag of the v3 API', () => {
-  it.each(refused)('-%s=%s is refused with the reason and the remedy', (name, value) => {
+describe('v3 demo flags', () => {
+  it.each(refused)('rejects -%s=%s with a reason and a remedy', (name, value) => {
     const [lineCode, line] = refusal([`--${name}=${value}`]);
     const [variableCode, byVariable] = refusal([], { [variable(name)]: value });
 
@@ -106,7 +109,7 @@ describe('a flag of the v3 API', () => {
     expect(byVariable).toBe(line);
   });
 
-  it.each(refused)('-%s at its default is no reason to refuse', (name, value) => {
+  it.each(refused)('accepts -%s at its default value', (name, value) => {
     const fallback = { 'experimental-gRPC-addr': '127.0.0.1:2378' }[name];
     const isNumber = name === 'experimental-auto-compaction-retention';
     const word = fallback ?? (value === 'true' ? 'false' : isNumber ? '0' : '');
@@ -115,8 +118,8 @@ describe('a flag of the v3 API', () => {
   });
 });
 
-describe('the command line', () => {
-  it('takes one dash or two, with "=" or without, and booleans alone', () => {
+describe('command line', () => {
+  it('accepts one or two dashes, an optional "=", and booleans without a value', () => {
     const read = config([
       '-name',
       'a',
@@ -129,7 +132,7 @@ describe('the command line', () => {
     expect(read).toMatchObject({ name: 'a', heartbeatMs: 20, logLevel: 'debug', electionMs: 2000 });
   });
 
-  it('wins over the variable, and says that the variable was not used', () => {
+  it('overrides an environment variable, and warns that it is unused', () => {
     const read = config(['-name', 'line'], { ETCD_NAME: 'variable' });
 
     expect(read.name).toBe('line');
@@ -138,7 +141,7 @@ describe('the command line', () => {
     );
   });
 
-  it('says which variables count, but not what opens a door', () => {
+  it('reports the variables that it uses, but hides secret values', () => {
     const read = config([], { ETCD_NAME: 'n1', ETCD_DISCOVERY: 'http://d/TOKEN' });
 
     expect(read.notices).toEqual([
@@ -147,7 +150,7 @@ describe('the command line', () => {
     ]);
   });
 
-  it('has an empty variable count for none, and names one that is unknown', () => {
+  it('ignores an empty variable and warns about an unknown one', () => {
     const read = config([], { ETCD_NAME: '', ETCD_DATADIR: '/d', ETCD_UNSUPPORTED_ARCH: 'arm' });
 
     expect(read.name).toBe('default');
@@ -162,7 +165,7 @@ describe('the command line', () => {
     [['--help'], 0],
     [['--version'], 0],
     [['-version=T'], 0],
-  ])('%j prints and ends with 0', (words, code) => {
+  ])('prints help or the version and exits with 0 for %j', (words, code) => {
     const read = readConfig(words, {});
 
     expect(read).toMatchObject({ kind: 'exit', code, stderr: '' });
@@ -208,7 +211,7 @@ describe('the command line', () => {
       'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": ' +
         'invalid syntax (expected ip:port)',
     ],
-  ])('%j ends with 2 and says how to go on', (words, message) => {
+  ])('exits with 2 and prints the usage for %j', (words, message) => {
     const read = readConfig(words, {});
 
     expect(refusal(words)).toEqual([2, message]);
@@ -265,11 +268,11 @@ describe('the command line', () => {
       "error verifying flags, -removed-exit-code[256] must be between 0 and 255. See 'etcd --help'.",
     ],
     [['-initial-cluster=a='], 'error setting up initial cluster: Empty URL given for "a"'],
-  ])('%j contradicts itself: exit 1', (words, message) => {
+  ])('exits with 1 for the invalid settings %j', (words, message) => {
     expect(refusal(words)).toEqual([1, message]);
   });
 
-  it('names the variable whose value is wrong: exit 1', () => {
+  it('exits with 1 and names the variable that has an invalid value', () => {
     expect(refusal([], { ETCD_HEARTBEAT_INTERVAL: 'abc' })).toEqual([
       1,
       'invalid value "abc" for ETCD_HEARTBEAT_INTERVAL: strconv.ParseUint: parsing "abc": invalid syntax',
@@ -277,8 +280,8 @@ describe('the command line', () => {
   });
 });
 
-describe('flags of etcd 0.4', () => {
-  it('stand for their successors, and listen where they advertise', () => {
+describe('etcd 0.4 flags', () => {
+  it('maps them to their successors, and listens on the advertised ports', () => {
     const words = ['-addr', '10.0.0.1:4001', '-peer-addr', '10.0.0.1:7001'];
 
     const read = config(words);
@@ -294,7 +297,7 @@ describe('flags of etcd 0.4', () => {
     });
   });
 
-  it('speak https where there are certificates', () => {
+  it('uses https when certificates are configured', () => {
     const peers = ['-peer-addr', '10.0.0.1:7001', '-peer-cert-file', '/c', '-peer-key-file', '/k'];
 
     const read = config(['-addr', '10.0.0.1:4001', ...peers]);
@@ -306,7 +309,7 @@ describe('flags of etcd 0.4', () => {
     });
   });
 
-  it('count as variables, too', () => {
+  it('reads them from environment variables too', () => {
     const read = config([], { ETCD_ADDR: '10.0.0.1:4001' });
 
     expect(read.advertiseClientUrls).toEqual(['http://10.0.0.1:4001']);
@@ -316,7 +319,7 @@ describe('flags of etcd 0.4', () => {
     ]);
   });
 
-  it('that mean nothing any more are ignored with a warning, as in etcd', () => {
+  it('ignores obsolete flags with a warning, like etcd', () => {
     const read = config(['-snapshot', '-max-retry-attempts', '3'], { ETCD_VV: 'true' });
 
     expect(read.warnings).toEqual([
@@ -329,7 +332,7 @@ describe('flags of etcd 0.4', () => {
 });
 
 describe('defaults', () => {
-  it('are those of etcd 2.3.8, with the member’s own name in the initial cluster', () => {
+  it('matches etcd 2.3.8, with the member’s name in the initial cluster', () => {
     const read = config(['-name', 'n1']);
 
     const both = ['http://localhost:2380', 'http://localhost:7001'];
@@ -350,7 +353,7 @@ describe('defaults', () => {
     expect([...read.initialCluster]).toEqual([['n1', both]]);
   });
 
-  it('with discovery and its fallback nothing need be advertised', () => {
+  it('does not require advertised client URLs with discovery and the proxy fallback', () => {
     const words = ['-discovery=http://d/T', '-listen-client-urls=http://a:1'];
 
     expect(config(words).advertiseClientUrlsGiven).toBe(false);

@@ -20,7 +20,7 @@ function configOf(program: typeof etcd, ...words: readonly string[]): ServerConf
   return result.config;
 }
 
-it('etcd2 with the defaults of 3.6 differs from etcd only in v2, CORS and what it tells systemd', () => {
+it('configures etcd2 --defaults=3.6 like etcd, except for v2, CORS and systemd readiness', () => {
   expect(configOf(etcd2, '--enable-v3', '--defaults=3.6')).toEqual({
     ...configOf(etcd),
     enableV2: true,
@@ -29,7 +29,7 @@ it('etcd2 with the defaults of 3.6 differs from etcd only in v2, CORS and what i
   });
 });
 
-it('etcd2 keeps the defaults of 2.3 unless it is told, and a flag wins over either', () => {
+it('keeps the 2.3 defaults for etcd2 without --defaults, and lets a flag override either set', () => {
   const lenient = { strictReconfigCheck: false, servesAlone: true };
 
   expect(configOf(etcd2)).toMatchObject(lenient);

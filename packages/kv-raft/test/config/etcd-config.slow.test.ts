@@ -19,7 +19,7 @@ function config(words: readonly string[], file?: object): ServerConfig {
 
 function refusal(words: readonly string[]): readonly [number, string] {
   const read = readConfig(words, {}, etcd);
-  if (read.kind === 'config') throw new Error('taken');
+  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
   return [read.code, read.stderr.split('\n')[0] ?? ''];
 }
 
@@ -90,20 +90,20 @@ const ofV3: readonly (readonly [readonly string[], Partial<V3Settings>])[] = [
   ],
 ];
 
-describe('a flag of etcd', () => {
-  it.each(honoured)('%s counts', (word, wanted) => {
+describe('etcd flags', () => {
+  it.each(honoured)('applies %s', (word, wanted) => {
     const [field = ''] = Object.keys(wanted);
 
     expect(config([word])).toMatchObject(wanted);
     expect(config([])[field as keyof ServerConfig]).not.toEqual(Object.values(wanted)[0]);
   });
 
-  it.each(ofV3)('%j counts', (words, wanted) => {
+  it.each(ofV3)('applies %j to the v3 settings', (words, wanted) => {
     expect(config(words).v3).toMatchObject(wanted);
     expect(config([]).v3).not.toMatchObject(wanted);
   });
 
-  it('that changes nothing here is taken, with a note only where something else was wanted', () => {
+  it('accepts flags that have no effect, with a notice only for non-default values', () => {
     const words = ['--pre-vote', '--experimental-initial-corrupt-check', '--backend-batch-limit=0'];
 
     expect(config(words).notices).toEqual([
@@ -112,7 +112,7 @@ describe('a flag of etcd', () => {
     ]);
   });
 
-  it('of 3.6 starts what kubeadm starts, and says which feature changes nothing', () => {
+  it('accepts the flags that kubeadm passes to 3.6, and names the feature gate that has no effect', () => {
     const words = [
       '--feature-gates=InitialCorruptCheck=true',
       '--watch-progress-notify-interval=5s',
@@ -125,7 +125,7 @@ describe('a flag of etcd', () => {
     expect(config(['--feature-gates=InitialCorruptCheck=false']).notices).toEqual([]);
   });
 
-  it('is taken by its name in 3.5, which the log tells', () => {
+  it('accepts the etcd 3.5 name of a flag, with a warning', () => {
     const { warnings, notices } = config(['--experimental-compaction-batch-limit=5']);
 
     expect(warnings).toContain(
@@ -177,7 +177,7 @@ describe('a flag of etcd', () => {
       ['--auto-compaction-retention=soon'],
       '-auto-compaction-retention=soon is invalid: use a number of hours, or a duration such as 5m',
     ],
-  ])('%j ends with 1 and says why', (words, message) => {
+  ])('exits with 1 and gives the reason for %j', (words, message) => {
     expect(refusal(words)).toEqual([1, message]);
   });
 
@@ -201,11 +201,11 @@ describe('a flag of etcd', () => {
       'invalid value "CompactHashCheck" for flag -feature-gates: missing bool value for CompactHashCheck',
     ],
     ['--enable-v3', 'flag provided but not defined: -enable-v3. Did you mean -enable-v2?'],
-  ])('%s ends with 2', (word, message) => {
+  ])('exits with 2 for %s', (word, message) => {
     expect(refusal([word])).toEqual([2, message]);
   });
 
-  it('has its default', () => {
+  it('uses etcd’s defaults', () => {
     const read = config(['--name=n1']);
 
     expect(read).toMatchObject({
@@ -222,13 +222,13 @@ describe('a flag of etcd', () => {
     expect(read.notices).toEqual([]);
   });
 
-  it('need not name the only member twice', () => {
+  it('derives the initial cluster of a single member from its advertised peer URLs', () => {
     const read = config(['--initial-advertise-peer-urls=http://10.0.0.1:2380']);
 
     expect([...read.initialCluster]).toEqual([['default', ['http://10.0.0.1:2380']]]);
   });
 
-  it.runIf(etcdFound)('is there, when the etcd of this machine has it', () => {
+  it.runIf(etcdFound)('covers every flag of the locally installed etcd', () => {
     const { stdout } = spawnSync('etcd', ['--help'], { env: cleanEnvironment(), encoding: 'utf8' });
     const theirs = [...stdout.matchAll(/^ {2}--([\w-]+)/gm)].map(([, name = '']) => name);
     const ours = new Set(etcd.flags.flatMap(({ name, formerly = name }) => [name, formerly]));
@@ -238,7 +238,7 @@ describe('a flag of etcd', () => {
   });
 });
 
-describe('a configuration file', () => {
+describe('configuration file', () => {
   const told = {
     name: 'n1',
     'data-dir': '/d',
@@ -254,7 +254,7 @@ describe('a configuration file', () => {
     'snapshot-cout': 1,
   };
 
-  it('has names of flags, and sections for certificates', () => {
+  it('uses flag names as keys, and sections for certificates', () => {
     const read = config([], told);
 
     expect(read).toMatchObject({
@@ -274,7 +274,7 @@ describe('a configuration file', () => {
     );
   });
 
-  it('stands alone: flags beside it do not count, and the log says so', () => {
+  it('ignores other flags and logs a notice', () => {
     const read = config(['--name=flag', '--max-wals=1'], told);
 
     expect(read).toMatchObject({ name: 'n1', maxWals: 5 });
@@ -283,7 +283,7 @@ describe('a configuration file', () => {
     ]);
   });
 
-  it('is named by a flag or a variable; for the version none is read', () => {
+  it('takes its path from a flag or a variable, and is not read for --version', () => {
     const variables = { ETCD_CONFIG_FILE: 'b' };
 
     expect(configFileOf(etcd, ['--config-file', 'a'], variables)).toBe('a');
@@ -295,11 +295,11 @@ describe('a configuration file', () => {
   it.each([
     [['name'], 'etcd.yml is not a YAML mapping: write one NAME: VALUE per line'],
     [{ name: { a: 1 } }, 'etcd.yml: name must be a string'],
-  ])('%j is refused', (content, message) => {
+  ])('rejects %j', (content, message) => {
     expect(() => readConfigFile(etcd, 'etcd.yml', content)).toThrow(message);
   });
 
-  it('has a wrong value named with its place', () => {
+  it('reports the key and file of an invalid value', () => {
     const file = readConfigFile(etcd, 'etcd.yml', { 'max-wals': -1 });
 
     expect(readConfig([], {}, etcd, file)).toMatchObject({

@@ -7,7 +7,7 @@ const certificate = ['--cert-file=/c', '--key-file=/k', '--listen-client-urls=ht
 const advertised = '--advertise-client-urls=https://127.0.0.1:1';
 const suites = (...names: readonly string[]): string => `--cipher-suites=${names.join(',')}`;
 
-describe('etcd', () => {
+describe('etcd command line validation', () => {
   it.each([
     [
       ['--listen-peer-urls=http://host-1:2380'],
@@ -31,7 +31,7 @@ describe('etcd', () => {
       'min version (TLS1.3) is greater than max version (TLS1.2)',
     ],
     [['--log-outputs=default,stdout'], 'multi logoutput for "default" is not supported yet'],
-  ])('%j is refused', (words, why) => {
+  ])('rejects %j', (words, why) => {
     expect(readConfig(words, {}, etcd)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(why) as string,
@@ -44,21 +44,24 @@ describe('etcd', () => {
     // Without TLS, no cipher is negotiated.
     [[suites('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')]],
     [[...certificate, advertised, suites('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256')]],
-  ])('%j is taken', (words) => {
+  ])('accepts %j', (words) => {
     expect(readConfig(words, {}, etcd).kind).toBe('config');
   });
 
-  it.each(['x', ''])('refuses a flag beside its variable ("%s"); etcd2 takes the flag', (value) => {
-    const read = readConfig(['--name=y'], { ETCD_NAME: value }, etcd);
+  it.each(['x', ''])(
+    'rejects a flag whose variable is also set (to "%s"), while etcd2 uses the flag',
+    (value) => {
+      const read = readConfig(['--name=y'], { ETCD_NAME: value }, etcd);
 
-    expect(read).toMatchObject({
-      code: 1,
-      stderr: expect.stringMatching(
-        /^conflicting environment variable ETCD_NAME is shadowed/,
-      ) as string,
-    });
-    expect(readConfig(['--name=y'], { ETCD_NAME: value }, etcd2)).toMatchObject({
-      config: { name: 'y' },
-    });
-  });
+      expect(read).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(
+          /^conflicting environment variable ETCD_NAME is shadowed/,
+        ) as string,
+      });
+      expect(readConfig(['--name=y'], { ETCD_NAME: value }, etcd2)).toMatchObject({
+        config: { name: 'y' },
+      });
+    },
+  );
 });

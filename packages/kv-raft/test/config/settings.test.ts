@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { contradictionIn, judgeSetting, settingNamed } from '../../src/settings.js';
 
-describe('a setting', () => {
+describe('a single setting', () => {
   it.each([
     ['max-txn-ops', '64', { kind: 'counts' }],
     ['heartbeat-interval', '', { kind: 'counts' }],
@@ -44,30 +44,33 @@ describe('a setting', () => {
       },
     ],
     ['feature-gates', 'SetMemberLocalAddr=true', { kind: 'wrong' }],
-  ])('%s=%s', (name, value, judged) => {
+  ])('classifies %s=%s', (name, value, judged) => {
     expect(judgeSetting(name, value, 'corral')).toMatchObject(judged);
   });
 
-  it('of the original counts there, and what is our own does not', () => {
+  it('classifies etcd’s flags as effective and Corral’s as ineffective for a real etcd', () => {
     expect(judgeSetting('backend-batch-limit', '5', 'etcd')).toEqual({ kind: 'counts' });
     expect(judgeSetting('watch-history', '5000', 'etcd')).toMatchObject({ kind: 'idle' });
   });
 
-  it.each(['max-txn-ops', '--max-txn-ops', 'ETCD_MAX_TXN_OPS'])('is known as %s', (text) => {
-    expect(settingNamed(text)).toBe('max-txn-ops');
-  });
+  it.each(['max-txn-ops', '--max-txn-ops', 'ETCD_MAX_TXN_OPS'])(
+    'recognizes the spelling %s',
+    (text) => {
+      expect(settingNamed(text)).toBe('max-txn-ops');
+    },
+  );
 
-  it('of a renamed flag keeps the name that it was given with, which older etcds know', () => {
+  it('keeps the former name of a renamed flag, which older etcd versions know', () => {
     expect(settingNamed('ETCD_EXPERIMENTAL_MEMORY_MLOCK')).toBe('experimental-memory-mlock');
   });
 
-  it('with a capital letter is found by its variable', () => {
+  it('maps a variable to a flag name that contains capital letters', () => {
     expect(settingNamed('ETCD_EXPERIMENTAL_GRPC_ADDR')).toBe('experimental-gRPC-addr');
     expect(settingNamed('ETCD_QUOTA_BACKEND_BITES')).toBe('quota-backend-bites');
   });
 });
 
-describe('settings together', () => {
+describe('conflicting settings', () => {
   it.each([
     [{ ETCD_HEARTBEAT_INTERVAL: '50', ETCD_ELECTION_TIMEOUT: '500' }, undefined],
     [
@@ -80,7 +83,7 @@ describe('settings together', () => {
     ],
     // A member’s addresses are not checked, because they are filled in later.
     [{ ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379', ETCD_MAX_TXN_OPS: '5' }, undefined],
-  ])('%j: %s', (variables, why) => {
+  ])('checks %j and reports %s', (variables, why) => {
     expect(contradictionIn(new Map(Object.entries(variables)))).toBe(why);
   });
 });

@@ -3,7 +3,7 @@ import { etcdProxy } from '@corral/proxy';
 import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';
 
-it('etcd-proxy has only flags of etcd2, with the same defaults but for two', () => {
+it('gives etcd-proxy a subset of etcd2’s flags, with the same defaults except for two', () => {
   const ofEtcd2 = new Map(etcd2.flags.map((flag) => [flag.name, flag]));
 
   const unknown = etcdProxy.flags.filter(({ name }) => !ofEtcd2.has(name));

@@ -14,7 +14,7 @@ function config(words: readonly string[], environment: Environment = {}): Server
 
 function refusal(words: readonly string[]): [number, string] {
   const read = readConfig(words, {});
-  if (read.kind === 'config') throw new Error('taken');
+  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
   return [read.code, read.stderr];
 }
 
@@ -23,10 +23,10 @@ const sides = [
   { side: 'peer', prefix: 'peer-', variable: 'ETCD_PEER_', field: 'peerTls' },
 ] as const;
 
-describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, field }) => {
+describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
   const pair = [`-${prefix}cert-file=/c`, `-${prefix}key-file=/k`];
 
-  it('name the files, on the line and as variables', () => {
+  it('reads the file names from flags and from environment variables', () => {
     const byFlag = config([...pair, `-${prefix}trusted-ca-file=/t`, `-${prefix}client-cert-auth`]);
     const byVariable = config([], {
       [`${variable}CERT_FILE`]: '/c',
@@ -51,7 +51,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     });
   });
 
-  it('have a trusted CA demand no certificate by itself, and the deprecated one do so', () => {
+  it('requires client certificates with the deprecated ca-file, but not with trusted-ca-file alone', () => {
     const trusted = config([...pair, `-${prefix}trusted-ca-file=/t`]);
     const deprecated = config([...pair, `-${prefix}ca-file=/o`, `-${prefix}trusted-ca-file=/t`]);
 
@@ -62,7 +62,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
   it.each([
     [`-${prefix}cert-file=/c`, 'key: , cert: /c'],
     [`-${prefix}key-file=/k`, 'key: /k, cert: '],
-  ])('end the start with 1 when there is only %s', (word, given) => {
+  ])('exits with 1 if only %s is set', (word, given) => {
     expect(refusal([word])).toEqual([
       1,
       `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file and ` +
@@ -70,7 +70,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     ]);
   });
 
-  it('are needed to listen on https', () => {
+  it('requires a certificate to listen on https', () => {
     const url = 'https://127.0.0.1:1';
     const words = [`-listen-${side}-urls=${url}`, '-advertise-client-urls=http://a:1'];
 
@@ -82,7 +82,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     expect(config([...words, ...pair]).warnings).toEqual([]);
   });
 
-  it('of clients that any CA may have signed are warned of', () => {
+  it('warns about client-cert-auth without a trusted CA file', () => {
     const asked = [
       `-listen-${side}-urls=https://a:1`,
       '-advertise-client-urls=http://a:1',
@@ -100,7 +100,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
     expect([own, config(asked).warnings]).toEqual([[], []]);
   });
 
-  it('are ignored with a warning where the URL is http', () => {
+  it('ignores certificates with a warning if the URL is http', () => {
     const words = [`-listen-${side}-urls=http://a:1`, '-advertise-client-urls=http://a:1'];
 
     const ca = `-${prefix}trusted-ca-file=/ca`;
@@ -115,7 +115,7 @@ describe.each(sides)('the TLS flags for a $side', ({ side, prefix, variable, fie
   });
 });
 
-it('a proxy, which listens to no peers, is not warned of peer URLs', () => {
+it('does not warn about peer URLs on a proxy, which does not listen for peers', () => {
   const words = ['-proxy=on', '-peer-cert-file=/c', '-peer-key-file=/k'];
 
   expect(config(words).warnings).toEqual([]);

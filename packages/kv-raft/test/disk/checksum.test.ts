@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { extendCrc } from '../../src/disk/checksum.js';
 
-it('is the CRC-32 of all pieces together, also of empty ones', () => {
+it('computes the CRC-32 of the concatenated chunks, even if some are empty', () => {
   const pieces = ['', '1234', '', '56789', ''].map((text) => new TextEncoder().encode(text));
 
   expect(pieces.reduce(extendCrc, 0)).toBe(0xcbf43926);

@@ -30,11 +30,11 @@ function holderIn(folder: string): string {
 
 const inUseBy = (pid: number): string => `in use by process ${pid}.`;
 
-describe('a process that only its touches show', () => {
+describe('a holder that relies on heartbeats', () => {
   it.each([
-    ['when it writes, before any timer fires,', 0],
-    ['after a while', 2_000],
-  ])('learns %s that another one took the folder while it stood still', async (_what, ms) => {
+    ['on its next write, before any timer fires', 0],
+    ['on its next heartbeat', 2_000],
+  ])('detects a takeover during a pause %s', async (_what, ms) => {
     withoutSockets();
     const folder = temporaryFolder();
     const stopped = await start(folder);
@@ -49,13 +49,13 @@ describe('a process that only its touches show', () => {
 
     expect(stopped.lost).toMatchObject([{ code: 'E_DATA_DIR_LOCKED' }]);
     stopped.claim.release();
-    expect(readdirSync(folder), 'what belongs to the next one').toHaveLength(2);
+    expect(readdirSync(folder), 'the files of the successor').toHaveLength(2);
     await next.clock.advance(10_000);
     expect(next.lost).toEqual([]);
     next.claim.confirm();
   });
 
-  it('keeps the folder as long as it lives, also when its touches fail for a while', async () => {
+  it('keeps its claim while it is alive, even if some heartbeats fail', async () => {
     withoutSockets();
     const folder = temporaryFolder();
     const first = await start(folder);
@@ -71,7 +71,7 @@ describe('a process that only its touches show', () => {
     await expect(second).rejects.toThrow(inUseBy(7));
   });
 
-  it('does not take a claim for lost that it cannot read, and minds no other once it is gone', async () => {
+  it('does not treat an unreadable claim as lost, and stops checking after release', async () => {
     withoutSockets();
     const folder = temporaryFolder();
     const first = await start(folder);
@@ -93,7 +93,7 @@ describe('a process that only its touches show', () => {
   });
 });
 
-it('a process that a socket shows is not looked after: nobody takes its folder', async () => {
+it('does not monitor the claim of a holder that has a socket marker', async () => {
   const folder = temporaryFolder();
   const { claim, clock, lost } = await start(folder);
   rmSync(holderIn(folder));
@@ -104,8 +104,8 @@ it('a process that a socket shows is not looked after: nobody takes its folder',
   expect(lost).toEqual([]);
 });
 
-describe('a folder whose holder was killed', () => {
-  it('is left to the one that is taking it over', async () => {
+describe('a directory whose holder was killed', () => {
+  it('is rejected as in use while another process is taking it over', async () => {
     const folder = temporaryFolder();
     const next = await start(folder, 8);
     const [sign = ''] = readdirSync(folder).filter((name) => name.endsWith('.socket'));
@@ -116,7 +116,7 @@ describe('a folder whose holder was killed', () => {
     await expect(start(folder)).rejects.toThrow(inUseBy(8));
   });
 
-  it('is left to the one that has just taken it over', async () => {
+  it('is rejected as in use if another process has just taken it over', async () => {
     const folder = temporaryFolder();
     await start(folder, 8);
     const [sign = ''] = readdirSync(folder).filter((name) => name.endsWith('.socket'));
@@ -132,7 +132,7 @@ describe('a folder whose holder was killed', () => {
     await expect(start(folder)).rejects.toThrow(inUseBy(8));
   });
 
-  it('is free also when others remove what it left, file by file', async () => {
+  it('can be claimed while others concurrently remove the dead holder’s files', async () => {
     const folder = temporaryFolder();
     await leaveDead(folder);
     replace(fs, 'rmSync', (remove) => (path, how) => {
@@ -145,7 +145,7 @@ describe('a folder whose holder was killed', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('is free also when its claim goes before anybody has read it', async () => {
+  it('can be claimed if the old claim disappears before it is read', async () => {
     const folder = temporaryFolder();
     await leaveDead(folder);
     replace(fs, 'readlinkSync', (read) => {
@@ -159,19 +159,22 @@ describe('a folder whose holder was killed', () => {
   });
 });
 
-describe('where there are no symbolic links', () => {
-  it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('(%s) a folder is held by one, too', async (errno) => {
-    const folder = temporaryFolder();
-    failing('symlinkSync', errno);
-    const first = await start(folder);
+describe('a file system without symlinks', () => {
+  it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])(
+    'still allows only one holder when symlink fails with %s',
+    async (errno) => {
+      const folder = temporaryFolder();
+      failing('symlinkSync', errno);
+      const first = await start(folder);
 
-    await expect(start(folder, 8)).rejects.toThrow(inUseBy(7));
-    first.claim.release();
+      await expect(start(folder, 8)).rejects.toThrow(inUseBy(7));
+      first.claim.release();
 
-    expect(readdirSync(folder)).toEqual([]);
-  });
+      expect(readdirSync(folder)).toEqual([]);
+    },
+  );
 
-  it('a claim that a crash left empty is nobody’s', async () => {
+  it('treats a claim file that a crash left empty as free', async () => {
     const folder = temporaryFolder();
     writeFileSync(holderIn(folder), '');
 
@@ -180,7 +183,7 @@ describe('where there are no symbolic links', () => {
 });
 
 it.each([['symlinkSync'], ['readlinkSync'], ['symlinkSync', 'writeFileSync']] as const)(
-  'a disk that fails (%s) lets nobody in',
+  'fails to claim a directory, and leaves no files behind, when %s fails',
   async (...calls) => {
     const folder = temporaryFolder();
     if (calls[0] === 'readlinkSync') await leaveDead(folder);
@@ -196,7 +199,7 @@ it.each([['symlinkSync'], ['readlinkSync'], ['symlinkSync', 'writeFileSync']] as
 it.each([
   [0xef53, 'socket', 'one machine'],
   [0x6969, 'beats', 'several machines'],
-])('on a file system of type %i a sign ends with .%s: it is one of %s', async (type, end) => {
+])('on file system type %i, creates a .%s marker, which works across %s', async (type, end) => {
   const folder = temporaryFolder();
   replace(fs, 'statfsSync', () => (() => ({ type })) as never);
 
@@ -206,9 +209,9 @@ it.each([
 });
 
 it.each([
-  ['of this container', 'pid:[41]', 'process 7.'],
-  ['of another one', 'pid:[42]', 'process 7 in another container or on another machine.'],
-])('a holder %s is named as that', async (_what, space, who) => {
+  ['in this container', 'pid:[41]', 'process 7.'],
+  ['in another container', 'pid:[42]', 'process 7 in another container or on another machine.'],
+])('identifies a holder %s in the error message', async (_what, space, who) => {
   const folder = temporaryFolder();
   let own = 'pid:[41]';
   replace(fs, 'readlinkSync', (read) => {

@@ -63,8 +63,8 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   fc.constant({ kind: 'barrier' as const }),
 );
 
-describe('a block of log entries', () => {
-  it('comes back as it was', () => {
+describe('entry blocks', () => {
+  it('round-trips any entries', () => {
     fc.assert(
       fc.property(block, (list) => {
         expect(decodeEntries(encodeEntries(list))).toEqual(list);
@@ -72,7 +72,7 @@ describe('a block of log entries', () => {
     );
   });
 
-  it('is let go when many others were encoded since: their entries have the bytes already', () => {
+  it('evicts a cached block after several large blocks are encoded', () => {
     const list = entries(1, 1, 1);
     const first = encodeEntries(list);
 
@@ -82,14 +82,14 @@ describe('a block of log entries', () => {
     expect(encodeEntries(list)).toEqual(first);
   });
 
-  it('is encoded once for the log and every peer', () => {
+  it('encodes the same entries only once, for the log and all peers', () => {
     const list = entries(1, 5, 1);
 
     expect(encodeEntries(list)).toBe(encodeEntries(list));
     expect(encodeEntries(list.slice(0, 4))).not.toBe(encodeEntries(list));
   });
 
-  it('is not taken for an older one that began with the same entry', () => {
+  it('does not reuse a cached block that only shares the first entry', () => {
     const [first, second] = entries(1, 2, 1);
     const lists = [
       [first!, second!],
@@ -99,7 +99,7 @@ describe('a block of log entries', () => {
     expect(lists.map((list) => decodeEntries(encodeEntries(list)))).toEqual(lists);
   });
 
-  it('stays known while small ones are encoded', () => {
+  it('keeps a large block cached while small ones are encoded', () => {
     const large = [setEntry(1, 'a', 'x'.repeat(5_000_000))];
     const lists = [large, ...[2, 3, 4, 5].map((index) => entries(index, index, 1))];
 
@@ -108,7 +108,7 @@ describe('a block of log entries', () => {
     expect(lists.map((list, i) => encodeEntries(list) === blocks[i])).not.toContain(false);
   });
 
-  it('may have no entries', () => {
+  it('accepts an empty block', () => {
     const block = Buffer.alloc(12);
 
     expect(decodeEntries(block)).toEqual([]);
@@ -117,11 +117,11 @@ describe('a block of log entries', () => {
 
   it.each([
     ['an entry of an unknown kind', 3, []],
-    ['a change of no kind', 2, []],
+    ['a change without a kind', 2, []],
     ['a change without a member', 2, [0]],
     ['a change of an unknown kind', 2, [9, 0]],
-    ['a change whose member lacks its last byte', 2, [0, 2, 0x61]],
-  ])('with %s is refused', (_what, kindByte, content) => {
+    ['a change with a truncated member ID', 2, [0, 2, 0x61]],
+  ])('rejects %s', (_what, kindByte, content) => {
     const command = { ...entries(1, 1, 1)[0]!, data: Buffer.from(content) };
     const bytes = Buffer.from(encodeEntries([command, ...entries(2, 2, 1)]));
     bytes.writeUInt8(kindByte, 12);
@@ -129,11 +129,11 @@ describe('a block of log entries', () => {
     expect(codeOf(() => decodeEntries(bytes))).toBe('E_ENTRY_BLOCK');
     expect(
       codeOf(() => placeOf(bytes)),
-      'before any entry is made',
+      'without decoding the entries',
     ).toBe('E_ENTRY_BLOCK');
   });
 
-  it('that was cut or changed is refused with E_ENTRY_BLOCK or is another block', () => {
+  it('rejects a truncated block, and throws only E_ENTRY_BLOCK for a modified one', () => {
     fc.assert(
       fc.property(block, fc.nat(), fc.nat({ max: 255 }), (list, at, byte) => {
         const bytes = Buffer.from(encodeEntries(list));
@@ -146,7 +146,7 @@ describe('a block of log entries', () => {
     );
   });
 
-  it('needs an entry, and no number above 2^53', () => {
+  it('rejects an empty entry list and numbers of 2^53 or more', () => {
     expect(codeOf(() => encodeEntries([]))).toBe('E_ENTRY_BLOCK');
     expect(codeOf(() => readUint64(Buffer.from('0020000000000000', 'hex'), 0))).toBe(
       'E_ENTRY_BLOCK',
@@ -154,7 +154,7 @@ describe('a block of log entries', () => {
     expect(readUint64(Buffer.from('001fffffffffffff', 'hex'), 0)).toBe(2 ** 53 - 1);
   });
 
-  it('counts in 64 bits', () => {
+  it('reads and writes 64-bit integers', () => {
     const bytes = Buffer.alloc(8);
 
     expect(writeUint64(bytes, 2 ** 40 + 7, 0)).toBe(8);
@@ -163,8 +163,8 @@ describe('a block of log entries', () => {
   });
 });
 
-describe('a request in an entry', () => {
-  it('comes back as it was, with its identity', () => {
+describe('request encoding', () => {
+  it('round-trips any request and its ID', () => {
     fc.assert(
       fc.property(request, count, count, count, (one, session, sequence, low) => {
         const bytes = encodeRequest({ session, sequence, low }, one);
@@ -175,13 +175,13 @@ describe('a request in an entry', () => {
     );
   });
 
-  it('can be one of more than four thousand million of its session', () => {
+  it('supports sequence numbers above 2^32', () => {
     const id = { session: 1, sequence: 2 ** 32 + 5, low: 2 ** 32 };
 
     expect(readRequestId(encodeRequest(id, { kind: 'barrier' }))).toEqual(id);
   });
 
-  it('is taken from another member exactly if every member can read it', () => {
+  it('reports a request as valid exactly when it can be decoded', () => {
     fc.assert(
       fc.property(request, fc.nat(), (one, at) => {
         const whole = encodeRequest({ session: 1, sequence: 2, low: 1 }, one);
@@ -199,7 +199,7 @@ describe('a request in an entry', () => {
     { kind: 'delete', path: '/1/a', dir: false, recursive: false },
     { kind: 'compareAndDelete', path: '/1/a', prevValue: 'old', prevIndex: 0 },
     { kind: 'update', path: '/1/a', value: '', dir: true, expiration: undefined, refresh: false },
-  ])('is refused wherever it was cut: $kind', (one) => {
+  ])('rejects a $kind request truncated at any offset', (one) => {
     const whole = encodeRequest({ session: 1, sequence: 2, low: 1 }, one);
     const cuts = Array.from(whole, (_, at) => whole.subarray(0, at));
 
@@ -209,14 +209,14 @@ describe('a request in an entry', () => {
     );
   });
 
-  it('may come in whatever view of its bytes', () => {
+  it('accepts a plain Uint8Array as well as a Buffer', () => {
     const [id, one] = [{ session: 1, sequence: 2, low: 1 }, { kind: 'expire', now: 5 } as const];
     const view = new Uint8Array(encodeRequest(id, one));
 
     expect([readRequestId(view), decodeRequest(view), isRequest(view)]).toEqual([id, one, true]);
   });
 
-  it('of the v3 API holds the command of its machine', () => {
+  it('wraps a command for the v3 state machine', () => {
     const command = { type: 7, bytes: Buffer.alloc(50) };
     const bytes = encodeRequest({ session: 1, sequence: 2, low: 1 }, { kind: 'v3', ...command });
 
@@ -230,7 +230,7 @@ describe('a request in an entry', () => {
     expect(codeOf(() => decodeRequest(bytes))).toBe('E_REQUEST_BYTES');
   });
 
-  it('tells the path that it sets, if that is below a folder', () => {
+  it('extracts the path of a set command only if it is under the given directory', () => {
     const id = { session: 1, sequence: 2, low: 1 };
     const content = { value: 'x', dir: false, expiration: undefined, refresh: false };
     const found = (kind: 'set' | 'update', path: string): string | undefined =>
@@ -243,7 +243,7 @@ describe('a request in an entry', () => {
     expect(pathSetBelow(encodeRequest(id, { kind: 'barrier' }), '/0/members')).toBeUndefined();
   });
 
-  it('that is no request is refused with E_REQUEST_BYTES', () => {
+  it('rejects invalid bytes with E_REQUEST_BYTES', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const unknown = Buffer.from([99, ...bytes]);
@@ -258,11 +258,11 @@ describe('a request in an entry', () => {
     const id = { session: 1, sequence: 2, low: 1 };
     const expire = encodeRequest(id, { kind: 'expire', now: 5 });
     expect(codeOf(() => decodeV3Command(expire))).toBe('E_REQUEST_BYTES');
-    expect(isRequest(expire.fill(0xff, 9, 10)), 'its sequence is above 2^53').toBe(false);
+    expect(isRequest(expire.fill(0xff, 9, 10)), 'a sequence number above 2^53').toBe(false);
   });
 });
 
-it('a record of the log comes back as it was, from wherever it stands', () => {
+it('round-trips a WAL record at any offset', () => {
   const parts = [Buffer.from('two '), Buffer.from('parts')];
   const { bytes, crc } = encodeRecord(recordType.batch, 5, 77, parts);
   const around = Buffer.concat([Buffer.from('before'), bytes, Buffer.from('behind')]);

@@ -118,14 +118,16 @@ async function stopped(number: number): Promise<{ disk: MemoryDisk; run: Run }> 
 
 async function check(disk: MemoryDisk, run: Run, where: string): Promise<void> {
   if (!disk.has('/data/member')) {
-    expect(run.acknowledged, `${where}: a member that had begun`).toBe(0);
+    expect(run.acknowledged, `${where}: no member exists, so no step may be acknowledged`).toBe(0);
     return;
   }
   const { recovered, storage } = await open(disk, few);
   const found = matching(recovered, run);
   const newest = Math.max(...found);
-  expect(found, `${where}: what is there was asked for`).not.toEqual([]);
-  expect(newest, `${where}: what was acknowledged`).toBeGreaterThanOrEqual(run.acknowledged);
+  expect(found, `${where}: the recovered state matches a requested step`).not.toEqual([]);
+  expect(newest, `${where}: all acknowledged steps are recovered`).toBeGreaterThanOrEqual(
+    run.acknowledged,
+  );
 
   const next = (recovered.entries.at(-1)?.index ?? recovered.snapshot?.meta.index ?? 0) + 1;
   await save(storage, [[entry(next, 9, 'goes on')]], hard(9));
@@ -138,16 +140,16 @@ async function check(disk: MemoryDisk, run: Run, where: string): Promise<void> {
 
 const kinds: readonly (readonly [string, (seed: number) => CrashKind])[] = [
   ['the process is killed', () => ({ kind: 'process' })],
-  ['the power fails and nothing unsynced is kept', () => ({ kind: 'power' })],
-  ['the power fails in the middle', (seed) => ({ kind: 'torn', prng: seededPrng(seed) })],
+  ['a power failure loses all unsynced writes', () => ({ kind: 'power' })],
+  ['a power failure tears writes', (seed) => ({ kind: 'torn', prng: seededPrng(seed) })],
   [
-    'the power fails in the middle, otherwise',
+    'a power failure tears writes (other seeds)',
     (s) => ({ kind: 'torn', prng: seededPrng(s + 5e5) }),
   ],
 ];
 
 describe.each(kinds)('when %s', (_name, kindFor) => {
-  it('at any operation, everything acknowledged is there and the member goes on', async () => {
+  it('recovers all acknowledged writes and continues after a crash at any operation', async () => {
     const operations = await operationsOfWholeRun();
     expect(operations).toBeGreaterThan(80);
 
@@ -157,7 +159,7 @@ describe.each(kinds)('when %s', (_name, kindFor) => {
     }
   });
 
-  it('at any operation of the recovery too, the next one still finds everything', async () => {
+  it('recovers all acknowledged writes after a second crash during recovery', async () => {
     const operations = await operationsOfWholeRun();
 
     for (let number = 30; number <= operations; number += 7) {
@@ -176,7 +178,7 @@ describe.each(kinds)('when %s', (_name, kindFor) => {
   });
 });
 
-it('a machine that has stopped answers nothing', () => {
+it('fails every operation once the simulated machine has stopped', () => {
   const disk = new MemoryDisk();
   disk.stopAt(1);
 

@@ -19,8 +19,8 @@ function lock(
   return lockDataDir(options(realDiskFs, { dataDir, pid, logger }));
 }
 
-describe('a data directory', () => {
-  it('is made for its owner alone', () => {
+describe('data directory', () => {
+  it('is created with mode 0700', () => {
     const dataDir = join(temporaryFolder(), 'a', 'b');
 
     const log = new RecordingLog();
@@ -31,7 +31,7 @@ describe('a data directory', () => {
     expect(log.lines).toEqual([]);
   });
 
-  it('that another process has is refused, and that one is named', () => {
+  it('is rejected if another process holds it, naming that process', () => {
     const dataDir = temporaryFolder();
     lock(dataDir, process.ppid);
 
@@ -43,14 +43,14 @@ describe('a data directory', () => {
     );
   });
 
-  it('that is no folder is refused with path and reason', () => {
+  it('is rejected with the path and reason if it is not a directory', () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
 
     expect(() => inspectDataDir(file)).toThrow(`cannot access data directory ${file}: ENOTDIR`);
   });
 
-  it('that takes no lock is refused with path and reason', () => {
+  it('is rejected with the path and reason if the lock cannot be created', () => {
     const dataDir = temporaryFolder();
     replace(fs, 'linkSync', () => (_from, path) => {
       throw systemError('EIO', { kind: 'create', path: String(path) });
@@ -59,7 +59,7 @@ describe('a data directory', () => {
     expect(() => lock(dataDir)).toThrow(`cannot write to data directory ${dataDir}: EIO`);
   });
 
-  it('that is open to others is warned of', () => {
+  it('causes a warning if other users can access it', () => {
     const dataDir = temporaryFolder();
     chmodSync(dataDir, 0o755);
     const log = new RecordingLog();
@@ -75,7 +75,7 @@ describe('a data directory', () => {
     ]);
   });
 
-  it('that cannot be made is refused with path and reason', () => {
+  it('is rejected with the path and reason if it cannot be created', () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
 
@@ -90,14 +90,14 @@ describe('a data directory', () => {
     [['member'], 'member'],
     [['proxy'], 'proxy'],
     [['member', 'proxy'], 'both'],
-  ])('with %j is seen as %s', (names, content) => {
+  ])('with entries %j is classified as %s', (names, content) => {
     const dataDir = temporaryFolder();
     for (const name of [...names, '.corral-lock.7', 'lost+found']) mkdirSync(join(dataDir, name));
 
     expect(inspectDataDir(dataDir)).toEqual({ content, foreign: ['lost+found'] });
   });
 
-  it('that is missing is empty', () => {
+  it('counts as empty if it does not exist', () => {
     expect(inspectDataDir(join(temporaryFolder(), 'missing'))).toEqual({
       content: 'empty',
       foreign: [],
@@ -105,8 +105,8 @@ describe('a data directory', () => {
   });
 });
 
-describe('a member on a real disk', () => {
-  it('is there only when it is whole, its files for the owner alone', async () => {
+describe('creating and opening a member', () => {
+  it('persists entries in files with mode 0600', async () => {
     const dataDir = temporaryFolder();
 
     await create(realDiskFs, { entries: entries(1, 2, 1), hardState: hard(1, 2) }, { dataDir });
@@ -124,7 +124,7 @@ describe('a member on a real disk', () => {
     await again.storage.close();
   });
 
-  it('that began and was interrupted begins anew', async () => {
+  it('starts over after an interrupted creation', async () => {
     const dataDir = temporaryFolder();
     mkdirSync(join(dataDir, 'member.tmp', 'wal'), { recursive: true });
     writeFileSync(join(dataDir, 'member.tmp', 'wal', 'rubbish'), 'rubbish');
@@ -137,7 +137,7 @@ describe('a member on a real disk', () => {
     await storage.close();
   });
 
-  it('without space for one segment is refused, with path and reason', async () => {
+  it('fails with the path and reason if there is no space for the first segment', async () => {
     const disk = new MemoryDisk();
     disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
@@ -148,7 +148,7 @@ describe('a member on a real disk', () => {
     expect(disk.has('/data/member')).toBe(false);
   });
 
-  it('whose log cannot be written is refused, and leaves no file open', async () => {
+  it('fails without leaking open files if the log cannot be written', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     disk.failWith('EIO', ({ kind }) => kind === 'write');
@@ -158,7 +158,7 @@ describe('a member on a real disk', () => {
     expect(disk.opened.size).toBe(0);
   });
 
-  it('whose files cannot be read is refused, with path and reason', async () => {
+  it('fails with the path and reason if the files cannot be read', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     disk.interceptRead = (path) => {
@@ -172,7 +172,7 @@ describe('a member on a real disk', () => {
   });
 });
 
-it('a member that begins behind a snapshot has it, and says which version it needs', async () => {
+it('creates a member from a snapshot with v3 data, and records the required version', async () => {
   const disk = new MemoryDisk();
   const chunks = ['{"format":2,"index":7}', 'state'].map((text) => Buffer.from(text));
   const meta = { index: 7, term: 2, voters: ['a1'] };
@@ -184,14 +184,14 @@ it('a member that begins behind a snapshot has it, and says which version it nee
   expect(disk.opened.size).toBe(0);
   expect(disk.has('/data/needs-corral-0.2.0')).toBe(true);
   const log = disk.bytes('/data/member/wal/0000000000000000-0000000000000008.wal');
-  expect(log.readUInt32BE(4), 'its format').toBe(2);
+  expect(log.readUInt32BE(4), 'the segment format').toBe(2);
   const { recovered } = await open(disk);
   expect(recovered.snapshot?.meta).toEqual(meta);
   expect([...(recovered.snapshot?.chunks ?? [])]).toEqual(chunks);
   expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 2)));
 });
 
-it('a member that begins behind a snapshot of the v2 API alone needs no newer version', async () => {
+it('does not require a newer version for a member created from a v2-only snapshot', async () => {
   const disk = new MemoryDisk();
   const meta = { index: 7, term: 2, voters: ['a1'] };
   const snapshot = { meta, chunks: [Buffer.from('state')] };
@@ -202,9 +202,9 @@ it('a member that begins behind a snapshot of the v2 API alone needs no newer ve
 });
 
 it.each([
-  ['nothing', [], 4096],
-  ['more than fits', [entry(1, 1, 'x'.repeat(9_000))], undefined],
-])('a new member with %s in its log is durable, and has no byte too many', async (_, log, size) => {
+  ['no entries', [], 4096],
+  ['an entry larger than a segment', [entry(1, 1, 'x'.repeat(9_000))], undefined],
+])('creates a durable first segment of the exact size for a log with %s', async (_, log, size) => {
   const disk = new MemoryDisk();
 
   await create(disk, { entries: log });
@@ -219,7 +219,7 @@ it.each([
   expect(storage.stats.lastSavedIndex).toBe(log.length);
 });
 
-it('a member that is told no sizes begins with little, and prepares 8 MiB', async () => {
+it('defaults to a small first segment, 8 MiB for the next and a 4 MiB reserve', async () => {
   const disk = new MemoryDisk();
   const { segmentBytes: _, reserveBytes: _other, ...sizeless } = options(disk);
   const clock = new ManualClock();
@@ -236,14 +236,14 @@ it('a member that is told no sizes begins with little, and prepares 8 MiB', asyn
   expect(disk.bytes('/data/member/reserve')).toHaveLength(4 * 1024 * 1024);
 });
 
-it('a snapshot says what is committed at least', async () => {
+it('raises the recovered commit index to the snapshot index', async () => {
   const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 1) });
   await snapshot(storage, { index: 2, term: 1 }, 'state');
 
   expect((await open(disk)).recovered.hardState).toEqual(hard(1, 2));
 });
 
-it('a member on a full disk starts when there is space, and says so once', async () => {
+it('waits for space when opening a member on a full disk, and warns only once', async () => {
   const disk = new MemoryDisk();
   await create(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
@@ -261,7 +261,7 @@ it('a member on a full disk starts when there is space, and says so once', async
   expect(disk.opened.size).toBe(0);
 });
 
-it('a log that was copied here is on the disk before anybody relies on it', async () => {
+it('syncs a freshly copied log before relying on it', async () => {
   const disk = new MemoryDisk();
   await create(disk, { entries: entries(1, 2, 1) });
   const path = '/data/member/wal/0000000000000000-0000000000000001.wal';
@@ -276,7 +276,7 @@ it('a log that was copied here is on the disk before anybody relies on it', asyn
 });
 
 it.each(['/data/member.tmp/wal', '/data', '/'])(
-  'a member that was killed before %s was synced loses nothing that it promises later',
+  'keeps later acknowledged writes if the member was killed before %s was synced',
   async (folder) => {
     const disk = new MemoryDisk();
     disk.intercept = ({ kind, path }) => {
@@ -296,11 +296,11 @@ it.each(['/data/member.tmp/wal', '/data', '/'])(
   },
 );
 
-describe('a log folder of its own', () => {
+describe('a separate WAL directory', () => {
   const walDir = '/logs';
   const path = '/logs/0000000000000000-0000000000000001.wal';
 
-  it('holds the log, and the data directory the rest', async () => {
+  it('holds the log, while the data directory holds everything else', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 2, 1) }, { walDir });
     const { storage } = await open(disk, { walDir });
@@ -308,15 +308,15 @@ describe('a log folder of its own', () => {
 
     expect((await disk.list(walDir)).filter((name) => name.endsWith('.wal'))).toHaveLength(1);
     expect(disk.has('/data/member/wal')).toBe(false);
-    expect(await disk.list('/data'), 'any version reads it').toEqual(['member']);
+    expect(await disk.list('/data'), 'no version marker').toEqual(['member']);
   });
 
   it.each([
-    ['that has lived', true, {}],
+    ['that has been used', true, {}],
     ['of another member', false, { identity: { ...identity, memberId: 'b2' } }],
     ['of another cluster', false, { identity: { ...identity, clusterId: 'c2' } }],
-    ['that began otherwise', false, { entries: entries(1, 3, 1) }],
-  ])('with a log %s is left alone', async (_what, hasLived, other) => {
+    ['with different initial entries', false, { entries: entries(1, 3, 1) }],
+  ])('is rejected and left intact if it has a log %s', async (_what, hasLived, other) => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 2, 1) }, { walDir });
     const { storage } = await open(disk, { walDir });
@@ -335,7 +335,7 @@ describe('a log folder of its own', () => {
     expect(disk.bytes(path).equals(before)).toBe(true);
   });
 
-  it('in which this member began and was interrupted is used', async () => {
+  it('is reused after an interrupted creation of the same member', async () => {
     const disk = new MemoryDisk();
     const member = { identity, hardState: hard(1, 2), entries: entries(1, 2, 1) };
     disk.failWith('EIO', ({ kind }) => kind === 'rename' && disk.has(path));
@@ -353,7 +353,7 @@ describe('a log folder of its own', () => {
     expect(disk.has('/logs/lost+found')).toBe(true);
   });
 
-  it('in which this member began behind a snapshot and was interrupted is used', async () => {
+  it('is reused after an interrupted creation of the same member from a snapshot', async () => {
     const disk = new MemoryDisk();
     const meta = { index: 7, term: 1, voters: ['a1'] };
     const snapshot = { meta, chunks: [] };
@@ -367,7 +367,7 @@ describe('a log folder of its own', () => {
     expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 1)));
   });
 
-  it('with a log that a crash has torn is left alone: it has lived', async () => {
+  it('is rejected if its log has a torn tail, which shows that it was used', async () => {
     const disk = new MemoryDisk();
     await create(disk, {}, { walDir });
     await disk.remove('/data');
@@ -377,7 +377,7 @@ describe('a log folder of its own', () => {
     await expect(create(disk, {}, { walDir })).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
   });
 
-  it('in which this member was stopped before its log had a name is used', async () => {
+  it('is reused if creation failed before the first segment was renamed into place', async () => {
     const disk = new MemoryDisk();
     disk.failWith('EIO', ({ kind }) => kind === 'sync');
     await expect(create(disk, {}, { walDir })).rejects.toThrow('EIO');

@@ -41,8 +41,8 @@ function expectRefused(folder: string, who = `process ${other}`): void {
   expect(readdirSync(folder)).toEqual(before);
 }
 
-describe('the lock of a data directory', () => {
-  it('keeps a second process out, names the first, and is free after its release', () => {
+describe('lockDirectory', () => {
+  it('rejects a second process, naming the holder, until the lock is released', () => {
     const folder = temporaryFolder();
     const first = lockDirectory(folder, other);
 
@@ -56,7 +56,7 @@ describe('the lock of a data directory', () => {
     expectTaken(folder);
   });
 
-  it('is not released by a process that lost it', () => {
+  it('does not release a lock that another process now holds', () => {
     const folder = temporaryFolder();
     const first = lockDirectory(folder, process.pid);
     leave(folder, lockName, other);
@@ -67,21 +67,21 @@ describe('the lock of a data directory', () => {
   });
 
   it.each([
-    ['whose process is gone', { pid: gone }],
+    ['whose process has exited', { pid: gone }],
     [
-      'whose process is gone, from where nobody knows when it began,',
+      'whose process has exited and has no recorded start time',
       { pid: gone, startTime: undefined },
     ],
-    ['whose pid belongs to another process by now', { startTime: '0' }],
-    ['of a time before the machine was started', { bootId: 'another boot' }],
-  ])('%s is taken over', (_what, change) => {
+    ['whose PID has been reused', { startTime: '0' }],
+    ['from before the last reboot', { bootId: 'another boot' }],
+  ])('takes over a lock %s', (_what, change) => {
     const folder = temporaryFolder();
     leave(folder, lockName, process.pid, change);
 
     expectTaken(folder);
   });
 
-  it('of a process that only waits for its parent to look is taken over', () => {
+  it('takes over the lock of a zombie process', () => {
     const folder = temporaryFolder();
     lockDirectory(folder, other);
     const path = `/proc/${other}/stat`;
@@ -95,9 +95,9 @@ describe('the lock of a data directory', () => {
   });
 
   it.each([
-    ['half written', '{"pid":'],
-    ['whole', JSON.stringify({ pid: gone, startTime: '1', bootId: '' })],
-  ])('survives a crash in the middle of a takeover, all files %s', (_what, content) => {
+    ['partially written', '{"pid":'],
+    ['complete', JSON.stringify({ pid: gone, startTime: '1', bootId: '' })],
+  ])('recovers from a crash during a takeover that left %s files', (_what, content) => {
     const folder = temporaryFolder();
     for (const name of [lockName, takeover, `${lockName}.${process.pid}`]) {
       writeFileSync(join(folder, name), content);
@@ -106,7 +106,7 @@ describe('the lock of a data directory', () => {
     expectTaken(folder);
   });
 
-  it('is left to another process that takes it over', () => {
+  it('rejects while another process is taking over the lock', () => {
     const folder = temporaryFolder();
     leave(folder, lockName, gone);
     leave(folder, takeover, other);
@@ -114,23 +114,31 @@ describe('the lock of a data directory', () => {
     expectRefused(folder);
   });
 
-  it.each([lockName, takeover])('comes free also when %s goes by itself meanwhile', (name) => {
-    const folder = temporaryFolder();
-    leave(folder, lockName, process.pid, { pid: gone });
-    leave(folder, takeover, process.pid, { pid: gone });
-    replace(fs, 'rmSync', (remove) => (path, how) => {
-      if (path === join(folder, name)) remove(path, { force: true });
-      remove(path, how);
-    });
+  it.each([lockName, takeover])(
+    'acquires the lock even if %s disappears during the takeover',
+    (name) => {
+      const folder = temporaryFolder();
+      leave(folder, lockName, process.pid, { pid: gone });
+      leave(folder, takeover, process.pid, { pid: gone });
+      replace(fs, 'rmSync', (remove) => (path, how) => {
+        if (path === join(folder, name)) remove(path, { force: true });
+        remove(path, how);
+      });
 
-    expectTaken(folder);
-  });
+      expectTaken(folder);
+    },
+  );
 
   it.each([
-    ['its end, and names itself,', lockName, other, `process ${other}`],
-    ['its end, and is about to name itself,', lockName, undefined, 'another process'],
-    ['its beginning', takeover, other, `process ${other}`],
-  ])('belongs to who is quicker in a takeover: at %s', (_what, name, pid, who) => {
+    ['creates the lock file', lockName, other, `process ${other}`],
+    [
+      'creates the lock file but has not written its PID yet',
+      lockName,
+      undefined,
+      'another process',
+    ],
+    ['creates the takeover guard', takeover, other, `process ${other}`],
+  ])('loses a takeover race to a process that first %s', (_what, name, pid, who) => {
     const folder = temporaryFolder();
     for (const one of [lockName, name]) leave(folder, one, process.pid, { pid: gone });
     replace(fs, 'rmSync', (remove) => (path, how) => {
@@ -144,7 +152,7 @@ describe('the lock of a data directory', () => {
   });
 });
 
-describe('on a file system', () => {
+describe('lockDirectory on a limited file system', () => {
   function failing(call: 'linkSync' | 'writeFileSync', errno: string): void {
     const fail = (): never => {
       throw systemError(errno, { kind: 'create', path: lockName });
@@ -152,7 +160,7 @@ describe('on a file system', () => {
     replace(fs, call, () => fail);
   }
 
-  it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('without links (%s) the lock works, too', (errno) => {
+  it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('works without hard links (%s)', (errno) => {
     const folder = temporaryFolder();
     failing('linkSync', errno);
     const first = lockDirectory(folder, other);
@@ -162,7 +170,7 @@ describe('on a file system', () => {
     expectTaken(folder);
   });
 
-  it('that is full nobody has the lock, and who has it already is respected', () => {
+  it('proceeds without a lock file on a full disk, but respects an existing holder', () => {
     const [free, held] = [temporaryFolder(), temporaryFolder()];
     lockDirectory(held, other);
     failing('writeFileSync', 'ENOSPC');
@@ -173,11 +181,14 @@ describe('on a file system', () => {
     expect(readdirSync(free)).toEqual([]);
   });
 
-  it.each(['linkSync', 'writeFileSync'] as const)('that fails (%s) there is no lock', (call) => {
-    const folder = temporaryFolder();
-    failing(call, 'EIO');
+  it.each(['linkSync', 'writeFileSync'] as const)(
+    'fails and leaves no files behind when %s fails',
+    (call) => {
+      const folder = temporaryFolder();
+      failing(call, 'EIO');
 
-    expect(() => lockDirectory(folder, process.pid)).toThrow('EIO');
-    expect(readdirSync(folder)).toEqual([]);
-  });
+      expect(() => lockDirectory(folder, process.pid)).toThrow('EIO');
+      expect(readdirSync(folder)).toEqual([]);
+    },
+  );
 });

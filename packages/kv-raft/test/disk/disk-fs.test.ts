@@ -11,29 +11,32 @@ const mebibyte = 1024 * 1024;
 const pieceBytes = 256 * 1024;
 
 it.each([
-  ['an empty file', 0, []],
-  ['nothing but zeros', mebibyte, []],
+  ['no content', 0, []],
+  ['only zeros', mebibyte, []],
   ['a few bytes', 10, [3]],
-  ['data before and behind many zeros', 3 * mebibyte + 7, [0, 2 * mebibyte]],
-  ['a byte at the beginning of what it reads at once', 2 * mebibyte, [2 * mebibyte - pieceBytes]],
-  ['a byte before that', 2 * mebibyte, [2 * mebibyte - pieceBytes - 1]],
-  ['a last byte', 2 * mebibyte, [2 * mebibyte - 1]],
-])('reads %s whole, and says where zeros end it', async (_what, size, places) => {
-  const path = join(temporaryFolder(), 'file');
-  const content = Buffer.alloc(size);
-  for (const at of places) content[at] = 7;
-  writeFileSync(path, content);
+  ['data on both sides of many zeros', 3 * mebibyte + 7, [0, 2 * mebibyte]],
+  ['a byte at the start of a scan chunk', 2 * mebibyte, [2 * mebibyte - pieceBytes]],
+  ['a byte just before a scan chunk', 2 * mebibyte, [2 * mebibyte - pieceBytes - 1]],
+  ['a nonzero last byte', 2 * mebibyte, [2 * mebibyte - 1]],
+])(
+  'reads a file with %s and reports its length without trailing zeros',
+  async (_what, size, places) => {
+    const path = join(temporaryFolder(), 'file');
+    const content = Buffer.alloc(size);
+    for (const at of places) content[at] = 7;
+    writeFileSync(path, content);
 
-  const { bytes, used } = await realDiskFs.readFile(path);
+    const { bytes, used } = await realDiskFs.readFile(path);
 
-  expect(bytes.equals(content)).toBe(true);
-  expect(used).toBe((places.at(-1) ?? -1) + 1);
-});
+    expect(bytes.equals(content)).toBe(true);
+    expect(used).toBe((places.at(-1) ?? -1) + 1);
+  },
+);
 
 it.each([
-  ['shrinks', 10, Infinity],
-  ['is read in pieces', 3 * pieceBytes, pieceBytes - 1],
-])('reads what there is of a file that %s meanwhile', async (_what, left, most) => {
+  ['shrinks during the read', 10, Infinity],
+  ['returns short reads', 3 * pieceBytes, pieceBytes - 1],
+])('reads all available bytes of a file that %s', async (_what, left, most) => {
   const path = join(temporaryFolder(), 'file');
   const content = Buffer.from(Array.from({ length: 3 * pieceBytes }, (_, i) => 1 + (i % 251)));
   writeFileSync(path, content);
@@ -56,7 +59,7 @@ it.each([
   expect(used).toBe(left);
 });
 
-it('writes and reads where it is told, and gives less at the end of a file', async () => {
+it('writes and reads at explicit positions, and returns fewer bytes at the end of a file', async () => {
   const path = join(temporaryFolder(), 'file');
   const file = await realDiskFs.open(path, 'create');
   onTestFinished(() => file.close());
@@ -74,7 +77,7 @@ it('writes and reads where it is told, and gives less at the end of a file', asy
   await expect(realDiskFs.open(path, 'create')).rejects.toMatchObject({ code: 'EEXIST' });
 });
 
-it('keeps no file open that was read or synced', async () => {
+it('leaks no file descriptors when reading or syncing', async () => {
   const folder = temporaryFolder();
   const path = join(folder, 'file');
   writeFileSync(path, 'content');
@@ -94,10 +97,10 @@ it('keeps no file open that was read or synced', async () => {
 });
 
 it.each([
-  ['in pieces', 3, 'written'],
-  ['no more', 0, 'nothing could be written'],
-  ['not at all', new Error('EIO'), 'EIO'],
-])('a disk that writes %s is not believed', async (_what, most, outcome) => {
+  ['completes a write if the disk accepts only a few bytes at a time', 3, 'written'],
+  ['fails a write if the disk accepts no bytes', 0, 'nothing could be written'],
+  ['fails a write if the disk returns an error', new Error('EIO'), 'EIO'],
+])('%s', async (_what, most, outcome) => {
   const path = join(temporaryFolder(), 'file');
   const file = await realDiskFs.open(path, 'create');
   onTestFinished(() => file.close());
@@ -116,7 +119,7 @@ it.each([
   expect(readFileSync(path, 'latin1')).toBe(outcome === 'written' ? '\0\0all of it' : '');
 });
 
-it('copies a file, and knows whether there is one', async () => {
+it('copies a file and reports whether it exists', async () => {
   const [from, to] = ['from', 'to'].map((name) => join(temporaryFolder(), name)) as [
     string,
     string,

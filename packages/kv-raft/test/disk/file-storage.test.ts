@@ -18,28 +18,25 @@ import {
 
 it.each([
   ['all', 0, [2, 4, 6, 7, 8, 9]],
-  ['two at least', 1, [6, 8, 9]],
+  ['at least two', 1, [6, 8, 9]],
   ['three', 3, [4, 6, 8, 9]],
-])(
-  'keeps %s of the snapshots that took effect, and none that was of no use',
-  async (_, maxSnapshots, kept) => {
-    const { disk, storage } = await openNew({}, { maxSnapshots });
-    await save(storage, [entries(1, 10, 1)], hard(1, 10));
-    for (const index of [2, 4, 6]) await snapshot(storage, { index, term: 1 }, 'state');
-    await disk.makeDirectory(`${snapFolder}/2.snap.broken`);
-    // Two received snapshots: 7 is superseded before it is installed, while 9 may still be installed.
-    for (const index of [7, 9]) {
-      await (await storage.createSnapshot({ index, term: 1, voters: ['a1'] })).finish();
-    }
+])('retains %s committed snapshots when purging', async (_, maxSnapshots, kept) => {
+  const { disk, storage } = await openNew({}, { maxSnapshots });
+  await save(storage, [entries(1, 10, 1)], hard(1, 10));
+  for (const index of [2, 4, 6]) await snapshot(storage, { index, term: 1 }, 'state');
+  await disk.makeDirectory(`${snapFolder}/2.snap.broken`);
+  // Two received snapshots: 7 is superseded before it is installed, while 9 may still be installed.
+  for (const index of [7, 9]) {
+    await (await storage.createSnapshot({ index, term: 1, voters: ['a1'] })).finish();
+  }
 
-    await snapshot(storage, { index: 8, term: 1 }, 'state');
+  await snapshot(storage, { index: 8, term: 1 }, 'state');
 
-    const names = await disk.list(snapFolder);
-    expect(names.flatMap((name) => parseSnapshotName(name)?.index ?? []).sort()).toEqual(kept);
-  },
-);
+  const names = await disk.list(snapFolder);
+  expect(names.flatMap((name) => parseSnapshotName(name)?.index ?? []).sort()).toEqual(kept);
+});
 
-it('tells of a full disk and of a failure also who asks later', async () => {
+it('reports a full disk and a failure to listeners that register later', async () => {
   const disk = new MemoryDisk();
   await create(disk);
   const clock = new ManualClock();
@@ -57,7 +54,7 @@ it('tells of a full disk and of a failure also who asks later', async () => {
   expect(onFailure.mock.calls).toEqual([[expect.objectContaining({ code: 'E_STORAGE_FAILED' })]]);
 });
 
-it('makes its reserve anew when there is space again, and not before', async () => {
+it('recreates the reserve only once there is space again', async () => {
   const disk = new MemoryDisk();
   await create(disk);
   const clock = new ManualClock();
@@ -73,10 +70,10 @@ it('makes its reserve anew when there is space again, and not before', async () 
 
   storage.reportSpace('ok');
   await storage.close();
-  expect(disk.has(reserve), 'whole before the member has ended').toBe(true);
+  expect(disk.has(reserve), 'recreated before close resolves').toBe(true);
 });
 
-it('keeps the last five segments of a log that snapshots cover', async () => {
+it('retains the last five segments even if snapshots cover them', async () => {
   const { disk, storage } = await openNew();
   for (let index = 1; index <= 9; index += 1) {
     await save(storage, [[entry(index, 1, 'x'.repeat(3_000))]], hard(1, index));
@@ -87,7 +84,7 @@ it('keeps the last five segments of a log that snapshots cover', async () => {
   expect((await disk.list(walFolder)).filter((name) => name.endsWith('.wal'))).toHaveLength(5);
 });
 
-it('gives the data directory back when it has closed its files, and does nothing any more', async () => {
+it('releases the data directory after closing its files, and stops its timers', async () => {
   const disk = new MemoryDisk();
   await create(disk);
   const before = await open(disk);
@@ -106,7 +103,7 @@ it('gives the data directory back when it has closed its files, and does nothing
   expect(clock.pendingTimers).toBe(0);
 });
 
-it('takes the same snapshot twice at the same time, its own and that of the leader', async () => {
+it('writes a local and a received copy of the same snapshot concurrently', async () => {
   const { disk, storage } = await openNew();
   const meta = { index: 1, term: 1, voters: ['a1'] };
   const writers = [await storage.createSnapshot(meta), await storage.createSnapshot(meta)];

@@ -67,7 +67,7 @@ async function start(dataDir: string, meanwhile?: (told: number) => void): Promi
   return { told: told(), rests: sleep.mock.calls.filter(([ms]) => ms > 900).length };
 }
 
-it('a killed member starts again in the place of its former sign and of the reserve', async () => {
+it('restarts a killed member by freeing its stale liveness marker and the reserve', async () => {
   const dataDir = killedMember();
   limit(dataDir);
 
@@ -79,7 +79,7 @@ it('a killed member starts again in the place of its former sign and of the rese
 it.each([
   ['killed', []],
   ['stopped', ['.corral-lock.holder', sign]],
-])('a %s member without a reserve waits until there is room', async (_what, missing) => {
+])('waits for space if a %s member has no reserve', async (_what, missing) => {
   const dataDir = killedMember();
   for (const name of [join('member', 'reserve'), ...missing]) rmSync(join(dataDir, name));
   const disk = limit(dataDir);
@@ -93,7 +93,7 @@ it.each([
   expect(rests).toBeGreaterThan(0);
 });
 
-it('a member that lives keeps its sign', async () => {
+it('does not remove the liveness marker of a live member', async () => {
   const dataDir = killedMember();
   limit(dataDir);
   let beats = 0;
@@ -104,14 +104,14 @@ it('a member that lives keeps its sign', async () => {
   expect(existsSync(join(dataDir, sign))).toBe(true);
 });
 
-it('a new member is refused', async () => {
+it('rejects a new member when the disk is full', async () => {
   const dataDir = temporaryFolder();
   limit(dataDir);
 
   await expect(start(dataDir)).rejects.toThrow(`cannot write to data directory ${dataDir}: ENOSPC`);
 });
 
-it('a member is refused for anything else than space', async () => {
+it('rejects an existing member on any error other than a full disk', async () => {
   const dataDir = killedMember();
   replace(fs, 'symlinkSync', () => (_target, path) => {
     throw systemError('EIO', { kind: 'create', path: String(path) });

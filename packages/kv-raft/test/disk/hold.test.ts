@@ -23,8 +23,8 @@ async function hold(dataDir: string, more: Partial<DataDirOptions> = {}): Promis
   return held;
 }
 
-describe('a data directory', () => {
-  it('is held by one, and free when that one releases it, which counts once', async () => {
+describe('locking a data directory', () => {
+  it('allows one holder at a time, and ignores a repeated release', async () => {
     const dataDir = temporaryFolder();
     const first = await hold(dataDir);
 
@@ -39,7 +39,7 @@ describe('a data directory', () => {
     );
   });
 
-  it('whose holder was killed goes to exactly one of ten that start at once', async () => {
+  it('grants a killed holder’s directory to exactly one of ten concurrent processes', async () => {
     for (let round = 0; round < 20; round += 1) {
       const dataDir = temporaryFolder();
       await leaveDead(dataDir, `round${round}`);
@@ -53,7 +53,7 @@ describe('a data directory', () => {
     }
   });
 
-  it('whose next holder was killed on the way is free all the same', async () => {
+  it('succeeds if another process was killed during a takeover', async () => {
     const dataDir = temporaryFolder();
     const sign = await leaveDead(dataDir);
     symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${sign}.next`));
@@ -64,7 +64,7 @@ describe('a data directory', () => {
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
-  it('is told apart also where its path is longer than the address of a socket may be', async () => {
+  it('uses a socket marker even if the path is too long for a socket address', async () => {
     const dataDir = join(temporaryFolder(), 'long'.repeat(30), 'name'.repeat(30));
     const first = await hold(dataDir);
 
@@ -75,7 +75,7 @@ describe('a data directory', () => {
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
-  it('with a long path is open itself no longer than that is needed', async () => {
+  it('keeps a directory with a long path open only while its socket needs it', async () => {
     const dataDir = join(temporaryFolder(), 'long'.repeat(30));
     const open = new Set<number>();
     replace(fs, 'openSync', (original) => (...given) => {
@@ -98,7 +98,7 @@ describe('a data directory', () => {
     expect(open.size).toBe(0);
   });
 
-  it('or the log folder that another one took over is written no more', async () => {
+  it('fails `confirm` once another process has taken over the WAL directory', async () => {
     withoutSockets();
     const [one, two, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
     const stopped = await hold(one, { walDir });
@@ -111,7 +111,7 @@ describe('a data directory', () => {
     );
   });
 
-  it('with a log folder that another member uses is refused, and left free', async () => {
+  it('rejects a WAL directory that another member uses, and releases the data directory', async () => {
     const [one, two, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
     await hold(one, { walDir });
 
@@ -122,8 +122,8 @@ describe('a data directory', () => {
   });
 });
 
-describe('a member of an older version, which knows only the lock by process ids,', () => {
-  it('is respected, and respects who holds the data directory', async () => {
+describe('compatibility with older versions that only know the PID lock', () => {
+  it('excludes an older member, and is excluded by one', async () => {
     const dataDir = temporaryFolder();
     const older = lockDirectory(dataDir, process.pid);
 
@@ -135,7 +135,7 @@ describe('a member of an older version, which knows only the lock by process ids
   });
 });
 
-describe('a data directory on a file system that other kernels share', () => {
+describe('locking a data directory on a network file system', () => {
   function asked(touches: boolean, logger = new RecordingLog()): Promise<Held> {
     const dataDir = temporaryFolder();
     const sign = join(dataDir, '.corral-lock.7.1.far.beats');
@@ -149,7 +149,7 @@ describe('a data directory on a file system that other kernels share', () => {
     });
   }
 
-  it('belongs to the one whose sign is still touched', async () => {
+  it('is rejected while the holder still sends heartbeats', async () => {
     const log = new RecordingLog();
 
     await expect(asked(true, log)).rejects.toThrow(
@@ -158,7 +158,7 @@ describe('a data directory on a file system that other kernels share', () => {
     expect(log.lines[0]?.message).toContain('waiting to see whether');
   });
 
-  it('is free as soon as the sign is gone', async () => {
+  it('succeeds as soon as the holder’s liveness marker is removed', async () => {
     const dataDir = temporaryFolder();
     const sign = join(dataDir, '.corral-lock.7.1.far.beats');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
@@ -177,7 +177,7 @@ describe('a data directory on a file system that other kernels share', () => {
     await expect(second).resolves.toBeDefined();
   });
 
-  it('is free when nobody has touched the sign for ten seconds', async () => {
+  it('succeeds after ten seconds without a heartbeat', async () => {
     await expect(asked(false)).resolves.toBeDefined();
   });
 });

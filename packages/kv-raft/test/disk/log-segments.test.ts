@@ -19,8 +19,8 @@ import { lastIn, recordsIn, roomIn, segments } from '../support/segments.js';
 
 const few = { maxWals: 1, maxSnapshots: 2 };
 
-describe('a log in segments', () => {
-  it('goes on in a new segment, and reads through all of them', async () => {
+describe('WAL segments', () => {
+  it('rolls over to new segments and recovers entries from all of them', async () => {
     const { disk, storage } = await openNew();
 
     for (let i = 1; i <= 40; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
@@ -33,11 +33,11 @@ describe('a log in segments', () => {
     );
     // Only zeros followed the last record, so no torn tail was copied to a .broken file.
     const others = (await disk.list(walFolder)).filter((name) => !name.endsWith('.wal'));
-    expect(others, 'the one after them').toEqual(['next.tmp']);
+    expect(others, 'only the preallocated next segment').toEqual(['next.tmp']);
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(4096);
   });
 
-  it('takes a batch that is larger than a segment', async () => {
+  it('accepts a batch that is larger than a segment', async () => {
     const { disk, storage } = await openNew();
 
     await save(storage, [[entry(1, 1, 'small')]], hard(1));
@@ -49,7 +49,7 @@ describe('a log in segments', () => {
     expect(recovered.entries.map(({ data }) => data.length)).toEqual([5, 10_000, 11]);
   });
 
-  it('names each by the first entry that it holds, also after a start and a snapshot of the leader', async () => {
+  it('names each segment by its first index, also after a restart and an installed snapshot', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
     const { storage } = await open(disk);
@@ -63,10 +63,10 @@ describe('a log in segments', () => {
   });
 
   it.each([
-    ['of its own', 10, snapshot],
-    ['of the leader', 20, install],
+    ['local', 10, snapshot],
+    ['received', 20, install],
   ])(
-    'repeats vote and snapshots, so that the segments before it may go: one %s',
+    'repeats the vote and a %s snapshot’s marker in a new segment, so older ones can be purged',
     async (_, index, take) => {
       const disk = new MemoryDisk();
       await create(disk);
@@ -92,11 +92,11 @@ describe('a log in segments', () => {
   );
 
   it.each([
-    ['stays while the second newest snapshot needs its last entry', 1, -2, 0],
-    ['goes when that needs none of it', 1, -1, 1],
-    ['stays as one of those that are to be kept', 9, 20, 1],
-    ['stays where all are to be kept', 0, 20, 0],
-  ])('the oldest %s', async (_, maxWals, behind, gone) => {
+    ['keeps the oldest segment while the fallback snapshot needs its last entry', 1, -2, 0],
+    ['purges the oldest segment once the fallback snapshot does not need it', 1, -1, 1],
+    ['keeps maxWals segments even if snapshots cover them', 9, 20, 1],
+    ['keeps all segments if maxWals is 0', 0, 20, 0],
+  ])('%s', async (_, maxWals, behind, gone) => {
     const { disk, storage } = await openNew({}, { maxWals });
     for (let i = 1; i <= 60; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     const names = await segments(disk);
@@ -112,7 +112,7 @@ describe('a log in segments', () => {
   it.each([
     ['first', 1],
     ['second', 4000],
-  ])('goes on in the next when the %s has a byte too little', async (_, before) => {
+  ])('rolls over when the %s segment is one byte too small for a record', async (_, before) => {
     const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
     await save(storage, [[entry(1, 1, 'x'.repeat(before))]], hard(1));
     await save(storage, [[entry(2, 1, '')]], hard(1));
@@ -123,7 +123,7 @@ describe('a log in segments', () => {
     expect(await lastIn(disk)).not.toBe(name);
   });
 
-  it('begins no segment only to end in order, and leaves no file open', async () => {
+  it('does not start a new segment just for the closing record, and leaves no file open', async () => {
     const { disk, storage } = await openNew();
     await save(storage, [[entry(1, 1, 'x'.repeat(4000))]], hard(1));
     const { end = 0, path = '' } =
@@ -138,7 +138,7 @@ describe('a log in segments', () => {
     expect(disk.opened.size).toBe(0);
   });
 
-  it('ends with one that cannot get its name', async () => {
+  it('fails if a new segment cannot be renamed into place', async () => {
     const { disk, storage } = await openNew();
     disk.failWith('EIO', ({ kind }) => kind === 'rename');
 
@@ -150,7 +150,7 @@ describe('a log in segments', () => {
   });
 });
 
-describe('a segment on a full disk', () => {
+describe('a new segment on a full disk', () => {
   const kibibyte = 1024;
 
   /** Makes writes to the next segment fail with ENOSPC beyond `freeBytes`. */
@@ -170,7 +170,7 @@ describe('a segment on a full disk', () => {
     [900, 512],
     [300, 256],
     [80, 64],
-  ])('of which %i KiB are free has %i KiB', async (free, expected) => {
+  ])('with %i KiB free has a size of %i KiB', async (free, expected) => {
     const disk = new MemoryDisk();
     await create(disk);
     const more = { segmentBytes: 1024 * kibibyte, reserveBytes: 512 * kibibyte };
@@ -183,9 +183,9 @@ describe('a segment on a full disk', () => {
   });
 
   it.each([
-    ['there is less than 64 KiB', 512],
-    ['there is to be no reserve', 0],
-  ])('waits for one of full size where %s', async (_when, reserve) => {
+    ['less than 64 KiB is free', 512],
+    ['the reserve is disabled', 0],
+  ])('waits for the full size if %s', async (_when, reserve) => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();

@@ -6,7 +6,7 @@ import { LoggedEntries } from '../../src/disk/logged-entries.js';
 import { encodeEntries } from '../../src/disk/entry-codec.js';
 import { entries } from '../support/entries.js';
 
-it('holds what a plain list would, whatever was replaced', () => {
+it('matches a plain array under random overwrites and resets', () => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const prng = seededPrng(seed);
     let base = prng.below(5);
@@ -32,7 +32,7 @@ it('holds what a plain list would, whatever was replaced', () => {
   }
 });
 
-it('gives no more from before an index than fits into the limits, and all that comes behind it', () => {
+it('returns all entries after an index, and earlier ones only within the limits', () => {
   const logged = new LoggedEntries(0);
   const blocks = [1, 3, 5, 7, 9].map((first) => encodeEntries(entries(first, first + 1, 1)));
   for (const block of blocks) logged.add(block);
@@ -47,7 +47,7 @@ it('gives no more from before an index than fits into the limits, and all that c
   expect(logged.after(8, { entriesMax: 0, bytesMax: 0 })).toEqual(entries(9, 10, 1));
 });
 
-it('gives nothing that a conflict or a snapshot replaced', () => {
+it('omits entries that a conflict or a snapshot replaced', () => {
   const logged = new LoggedEntries(0);
   for (const first of [1, 3, 5]) logged.add(encodeEntries(entries(first, first + 1, 1)));
 
@@ -60,7 +60,7 @@ it('gives nothing that a conflict or a snapshot replaced', () => {
   expect(logged.after(0)).toEqual(entries(4, 4, 3));
 });
 
-it('refuses a block that leaves a gap', () => {
+it('rejects a block that would leave a gap', () => {
   const logged = new LoggedEntries(7);
   expect(() => logged.add(encodeEntries(entries(9, 9, 1)))).toThrow('entry 9 does not follow 7');
   logged.add(encodeEntries(entries(8, 9, 1)));
@@ -72,9 +72,9 @@ it('refuses a block that leaves a gap', () => {
 });
 
 it.each([
-  ['little', 10_000, false],
-  ['most', 100, true],
-])('keeps a segment in memory only if it needs %s of it', (_what, rest, isKept) => {
+  ['copies blocks out of a segment that is mostly unused', 10_000, false],
+  ['keeps blocks as views into a segment that is mostly used', 100, true],
+])('%s', (_what, rest, isKept) => {
   const blocks = [entries(1, 3, 1), entries(4, 6, 1)].map(encodeEntries);
   const content = Buffer.concat(blocks);
   const segment = Buffer.alloc(content.length + rest);
@@ -88,7 +88,7 @@ it.each([
   expect(first?.data.buffer === segment.buffer).toBe(isKept);
 });
 
-it('reads only the blocks that it needs, and knows them as those of their entries', () => {
+it('decodes only the needed blocks, and caches them as the encoding of their entries', () => {
   const logged = new LoggedEntries(0);
   const old = Buffer.from(encodeEntries(entries(1, 3, 1)));
   for (const block of [old, encodeEntries(entries(4, 6, 1))]) logged.add(block);

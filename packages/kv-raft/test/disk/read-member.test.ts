@@ -14,7 +14,7 @@ import {
   snapshotText,
 } from '../support/members.js';
 
-it('is all that the member has, and nothing changes on its disk', async () => {
+it('returns the member’s full state without writing to its disk', async () => {
   const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
   await snapshot(storage, { index: 2, term: 1 }, 'state');
   const before = disk.operations.length;
@@ -36,7 +36,7 @@ it('is all that the member has, and nothing changes on its disk', async () => {
 it.each([
   ['ENOENT', 'it contains no member'],
   ['EACCES', 'it is not readable'],
-])('says on %s that %s', async (errno, what) => {
+])('explains %s as "%s"', async (errno, what) => {
   const { disk } = await openNew();
   let failures = 3;
   disk.interceptRead = (path) => {
@@ -49,7 +49,7 @@ it.each([
   );
 });
 
-it('is also the log in a folder of its own', async () => {
+it('reads the log from a separate WAL directory', async () => {
   const disk = new MemoryDisk();
   await create(disk, { entries: entries(1, 2, 1) }, { walDir: '/logs' });
 
@@ -58,7 +58,7 @@ it('is also the log in a folder of its own', async () => {
   expect(texts(read.entries)).toEqual(texts(entries(1, 2, 1)));
 });
 
-it('is the snapshot before a damaged one, which keeps its name', async () => {
+it('falls back to the previous snapshot without renaming the corrupt one', async () => {
   const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
   await snapshot(storage, { index: 2, term: 1 }, 'two');
   await snapshot(storage, { index: 3, term: 1 }, 'three');
@@ -71,7 +71,7 @@ it('is the snapshot before a damaged one, which keeps its name', async () => {
   expect(await disk.list(snapFolder)).toEqual(names);
 });
 
-it('is refused when the log begins behind a snapshot that is missing', async () => {
+it('rejects a log that continues from a missing snapshot', async () => {
   const { disk, storage } = await openNew();
   await install(storage, { index: 7, term: 1 }, 'state');
   const reading = (): ReturnType<typeof readMember> =>

@@ -45,7 +45,7 @@ function flip(disk: MemoryDisk, path: string, offset: number): void {
 }
 
 describe('a torn tail', () => {
-  it('is cleared wherever the crash tore the last batch, and nothing before it is lost', async () => {
+  it('is cleared at any tear offset in the last batch, without losing earlier entries', async () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 2, 1), hardState: hard(1, 2) });
     const first = await open(disk);
@@ -72,7 +72,7 @@ describe('a torn tail', () => {
     expect(tried.length).toBeGreaterThan(300);
   });
 
-  it('is cleared whichever of its sectors arrived', async () => {
+  it('is cleared whichever of its sectors reached the disk', async () => {
     const { disk, storage } = await openNew();
     await save(storage, [[entry(1, 1)]], hard(1));
     const [name = ''] = await segments(disk);
@@ -102,7 +102,7 @@ describe('a torn tail', () => {
     expect(sectors).toBeGreaterThanOrEqual(4);
   });
 
-  it('is cleared from its first byte on', async () => {
+  it('is zeroed starting at its first byte', async () => {
     const { disk, storage } = await openNew();
     await save(storage, [[entry(1, 1)]], hard(1));
     const { path, end } = recordsIn(disk, await lastIn(disk)).at(-1) ?? { path: '', end: 0 };
@@ -112,10 +112,10 @@ describe('a torn tail', () => {
     await open(torn);
 
     expect([...torn.bytes(path).subarray(end, end + 4)]).toEqual([0, 0, 0, 0]);
-    expect(torn.opened.size, 'the log').toBe(1);
+    expect(torn.opened.size, 'only the last segment is open').toBe(1);
   });
 
-  it('is kept as a copy, said in one line, and written over by what follows', async () => {
+  it('is backed up, logged as a warning, and overwritten by later records', async () => {
     const disk = await smallLog('unclean');
     const [name = ''] = await segments(disk);
     const { offset, path } = recordsIn(disk, name).at(-1) ?? { offset: 0, path: '' };
@@ -132,7 +132,7 @@ describe('a torn tail', () => {
     ).toBe(true);
     const later = new RecordingLog();
     await open(disk.crash({ kind: 'power' }), { logger: later });
-    expect(later.lines, 'it comes back').toEqual([]);
+    expect(later.lines, 'the torn tail must not reappear').toEqual([]);
     await save(storage, [[entry(6, 2, 'written over')]], hard(2));
     await storage.close();
 
@@ -146,7 +146,7 @@ describe('a torn tail', () => {
   });
 });
 
-it('a torn tail that comes back after the log went on in another segment is harmless', async () => {
+it('ignores a torn tail that reappears after the log has moved to the next segment', async () => {
   const disk = await longLog();
   const [first = ''] = await segments(disk);
   const { end = 0, path = '' } = recordsIn(disk, first).at(-1) ?? {};
@@ -160,8 +160,8 @@ it('a torn tail that comes back after the log went on in another segment is harm
   expect(recovered.entries.at(-1)?.index).toBe(24);
 });
 
-describe('damage', () => {
-  it('is found by a good record behind it, also in a log whose term is above its number', async () => {
+describe('WAL corruption', () => {
+  it('is detected by a later valid record, even if the term exceeds the sequence number', async () => {
     const { disk, storage } = await openNew();
     for (const i of [1, 2, 3]) await save(storage, [[entry(i, 90)]], hard(90));
     const killed = disk.crash({ kind: 'process' });
@@ -171,7 +171,7 @@ describe('damage', () => {
     await expect(open(killed)).rejects.toThrow('and a valid record follows');
   });
 
-  it('by a file that ends too early is found unless only zeros are missing', async () => {
+  it('is detected in a truncated file unless only zeros are missing', async () => {
     const disk = await smallLog('unclean');
     const [name = ''] = await segments(disk);
     const { end, path } = recordsIn(disk, name).at(-1) ?? { end: 0, path: '' };
@@ -198,7 +198,7 @@ describe('damage', () => {
     ['first', 1],
     ['second', 4000],
   ])(
-    'is a last record without its last byte, where the %s segment ended with it',
+    'is detected if a full %s segment loses the last byte of its last record',
     async (_, before) => {
       const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
       await save(storage, [[entry(1, 1, 'x'.repeat(before))]], hard(1));
@@ -218,7 +218,7 @@ describe('damage', () => {
     },
   );
 
-  it('in any byte of any record of a log that ended well is found, and stops the start', async () => {
+  it('is detected in any byte of a cleanly closed log, and prevents startup', async () => {
     const disk = await smallLog('clean');
     const [name = ''] = await segments(disk);
     const records = recordsIn(disk, name).slice(0, -1);
@@ -233,12 +233,12 @@ describe('damage', () => {
           code: 'E_WAL_DAMAGED',
           details: { path, offset },
         });
-        expect(flipped.bytes(path).equals(before), 'nothing is cut').toBe(true);
+        expect(flipped.bytes(path).equals(before), 'the file is unchanged').toBe(true);
       }
     }
   });
 
-  it('says file, offset, what is still readable and the way out', async () => {
+  it('is reported with the file, offset, last readable entry and recovery advice', async () => {
     const disk = await smallLog();
     const [name = ''] = await segments(disk);
     const third = recordsIn(disk, name)[2];
@@ -256,7 +256,7 @@ describe('damage', () => {
     );
   });
 
-  it.each([1, 2, 3, 4])('in record %i is told by the good one behind it', async (number) => {
+  it.each([1, 2, 3, 4])('in record %i is proven by the valid record after it', async (number) => {
     const disk = await smallLog();
     const [name = ''] = await segments(disk);
     const places = recordsIn(disk, name);
@@ -269,7 +269,7 @@ describe('damage', () => {
     );
   });
 
-  it('in the newest record of a killed member cannot be told from a torn tail', async () => {
+  it('in the last record of a killed member is treated as a torn tail', async () => {
     const disk = await smallLog('unclean');
     const [name = ''] = await segments(disk);
     const last = recordsIn(disk, name).at(-1);
@@ -280,7 +280,7 @@ describe('damage', () => {
     expect(recovered.entries.at(-1)?.index).toBe(5);
   });
 
-  it('in a segment that is not the last is never a torn tail', async () => {
+  it('in a segment before the last is never treated as a torn tail', async () => {
     const disk = await longLog();
     const [first = ''] = await segments(disk);
     const last = recordsIn(disk, first).at(-1);
@@ -291,7 +291,7 @@ describe('damage', () => {
     );
   });
 
-  it('in the only record of a segment is never a torn tail', async () => {
+  it('in the only record of a segment is never treated as a torn tail', async () => {
     const { disk } = await openNew({ entries: entries(1, 2, 1) });
     const [name = ''] = await segments(disk);
     flip(disk, `${walFolder}/${name}`, 100);
@@ -299,7 +299,7 @@ describe('damage', () => {
     await expect(open(disk)).rejects.toThrow('its first record is missing');
   });
 
-  it('is a segment that is missing', async () => {
+  it('is reported for a missing segment', async () => {
     const disk = await longLog();
     const names = await segments(disk);
     await disk.remove(`${walFolder}/${names[1] ?? ''}`);
@@ -309,7 +309,7 @@ describe('damage', () => {
     );
   });
 
-  it('is a segment that was put in the place of another', async () => {
+  it('is reported for a segment that was overwritten by another', async () => {
     const disk = await longLog();
     const [first = '', second = ''] = await segments(disk);
     disk.overwrite(`${walFolder}/${second}`, disk.bytes(`${walFolder}/${first}`));
@@ -317,7 +317,7 @@ describe('damage', () => {
     await expect(open(disk)).rejects.toThrow(`its original name was ${first}`);
   });
 
-  it('is a segment of another life of the log, where records of this one may be missing', async () => {
+  it('is reported for a segment from a different history of the log', async () => {
     const disk = await longLog();
     const [, second = ''] = await segments(disk);
     const path = `${walFolder}/${second}`;
@@ -328,7 +328,7 @@ describe('damage', () => {
     );
   });
 
-  it('is a folder without any segment', async () => {
+  it('is reported for a WAL directory without segments', async () => {
     const disk = await smallLog();
     for (const name of await segments(disk)) await disk.remove(`${walFolder}/${name}`);
 
@@ -338,22 +338,25 @@ describe('damage', () => {
   it.each([
     ['an unknown type', 9, 100],
     ['an absurd length', recordType.batch, 0xffff_fff0],
-  ])('is a record with %s behind which a good one stands', async (_what, type, length) => {
-    const disk = await smallLog('clean');
-    const [name = ''] = await segments(disk);
-    const place = recordsIn(disk, name)[3];
-    const bytes = Buffer.from(disk.bytes(place?.path ?? ''));
-    bytes.writeUInt32BE(length, place?.offset);
-    bytes.writeUInt8(type, (place?.offset ?? 0) + 4);
-    disk.overwrite(place?.path ?? '', bytes);
+  ])(
+    'is reported for a record with %s that is followed by a valid record',
+    async (_what, type, length) => {
+      const disk = await smallLog('clean');
+      const [name = ''] = await segments(disk);
+      const place = recordsIn(disk, name)[3];
+      const bytes = Buffer.from(disk.bytes(place?.path ?? ''));
+      bytes.writeUInt32BE(length, place?.offset);
+      bytes.writeUInt8(type, (place?.offset ?? 0) + 4);
+      disk.overwrite(place?.path ?? '', bytes);
 
-    await expect(open(disk)).rejects.toMatchObject({
-      code: 'E_WAL_DAMAGED',
-      details: { offset: place?.offset },
-    });
-  });
+      await expect(open(disk)).rejects.toMatchObject({
+        code: 'E_WAL_DAMAGED',
+        details: { offset: place?.offset },
+      });
+    },
+  );
 
-  it('is a well-formed record that does not continue the chain', async () => {
+  it('is reported for a well-formed record that breaks the checksum chain', async () => {
     const disk = await smallLog('clean');
     const [name = ''] = await segments(disk);
     const records = recordsIn(disk, name);
@@ -371,7 +374,7 @@ describe('damage', () => {
     await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
   });
 
-  it('is one record of another life of the log, taken for the next one', async () => {
+  it('is reported for a trailing record from a different history of the log', async () => {
     const disk = await smallLog('unclean');
     const [name = ''] = await segments(disk);
     const path = `${walFolder}/${name}`;
@@ -389,7 +392,7 @@ describe('damage', () => {
     await expect(open(disk)).rejects.toThrow('does not continue the previous one');
   });
 
-  it('is a whole record of a type that this server does not know, not a torn tail', async () => {
+  it('is reported for a complete last record of an unknown type', async () => {
     const disk = await smallLog('unclean');
     const [name = ''] = await segments(disk);
     const { path = '', offset = 0, end = 0 } = recordsIn(disk, name).at(-1) ?? {};
@@ -406,7 +409,7 @@ describe('damage', () => {
     });
   });
 
-  it('is a snapshot that is newer than the log', async () => {
+  it('is reported for a snapshot marker beyond the end of the log', async () => {
     const disk = await smallLog('unclean');
     const { storage } = await open(disk);
 
@@ -417,7 +420,7 @@ describe('damage', () => {
     );
   });
 
-  it('is a term that goes backwards', async () => {
+  it('is reported for a decreasing term', async () => {
     const disk = await smallLog('unclean');
     const { storage } = await open(disk);
 
@@ -427,17 +430,17 @@ describe('damage', () => {
   });
 });
 
-describe('the head of a segment', () => {
+describe('segment headers', () => {
   it.each([
     [
-      'begins with other letters',
+      'a wrong magic number',
       0,
       'E_WAL_DAMAGED',
       'it has no valid segment header (it is damaged, or',
     ],
-    ['has another format', 7, 'E_WAL_VERSION', 'has format 17; this server reads formats up to 3'],
-    ['has a damaged member id', 20, 'E_WAL_DAMAGED', 'the checksum of its header does not match'],
-  ])('that %s is refused', async (_what, offset, code, message) => {
+    ['a newer format', 7, 'E_WAL_VERSION', 'has format 17; this server reads formats up to 3'],
+    ['a corrupt member ID', 20, 'E_WAL_DAMAGED', 'the checksum of its header does not match'],
+  ])('rejects a header with %s', async (_what, offset, code, message) => {
     const disk = await smallLog();
     const [name = ''] = await segments(disk);
     flip(disk, `${walFolder}/${name}`, offset);
@@ -448,7 +451,7 @@ describe('the head of a segment', () => {
     await expect(failure).rejects.toThrow(message);
   });
 
-  it('that is cut off is refused', async () => {
+  it('rejects a truncated header', async () => {
     const disk = await smallLog();
     const path = `${walFolder}/${await lastIn(disk)}`;
     disk.overwrite(path, disk.bytes(path).subarray(0, 55));
@@ -456,7 +459,7 @@ describe('the head of a segment', () => {
     await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
   });
 
-  it('that etcd itself wrote is named as such, without the advice to delete it', async () => {
+  it('identifies a log written by a real etcd, and does not advise deleting it', async () => {
     const disk = await smallLog();
     const [name = ''] = await segments(disk);
     const path = `${walFolder}/${name}`;
@@ -473,7 +476,7 @@ describe('the head of a segment', () => {
   it.each([
     ['another member', { ...identity, memberId: 'b2' }],
     ['another cluster', { ...identity, clusterId: 'c2' }],
-  ])('of %s among the segments is refused', async (_what, other) => {
+  ])('rejects a segment that belongs to %s', async (_what, other) => {
     const disk = await longLog();
     const path = `${walFolder}/${(await segments(disk))[1] ?? ''}`;
     const bytes = Buffer.from(disk.bytes(path));
@@ -489,7 +492,7 @@ describe('the head of a segment', () => {
   });
 });
 
-describe('snapshots at the start', () => {
+describe('snapshots during recovery', () => {
   async function twoSnapshots(): Promise<MemoryDisk> {
     const { disk, storage } = await openNew();
     await save(storage, [entries(1, 10, 1)], hard(1, 10));
@@ -501,14 +504,14 @@ describe('snapshots at the start', () => {
 
   const newest = `${snapFolder}/0000000000000001-0000000000000008.snap`;
 
-  it('are the newest that took effect', async () => {
+  it('loads the newest committed snapshot', async () => {
     const { recovered } = await open(await twoSnapshots());
 
     expect(recovered.snapshot?.meta).toEqual({ index: 8, term: 1, voters: ['a1'] });
     expect(snapshotText(recovered)).toBe('state at eight');
   });
 
-  it('are the one before when the newest is damaged, and the damaged one is kept', async () => {
+  it('falls back to the previous snapshot if the newest is corrupt, and keeps the corrupt file', async () => {
     const disk = await twoSnapshots();
     const log = new RecordingLog();
     flip(disk, newest, disk.bytes(newest).length - 3);
@@ -523,17 +526,17 @@ describe('snapshots at the start', () => {
     );
   });
 
-  it('are the one before when the newest does not say what it stands for', async () => {
+  it('falls back to the previous snapshot if the newest has no metadata', async () => {
     const disk = await twoSnapshots();
     const bytes = Buffer.from('CRLS0001\0\0\0\0\0\0\0\0\x03', 'latin1');
     bytes.writeUInt32BE(crc32(Buffer.from('CRLS0001\x03', 'latin1')), 12);
     disk.overwrite(newest, bytes);
 
     expect(snapshotText((await open(disk)).recovered)).toBe('state at four');
-    expect(disk.has(newest), 'each of its bytes is as it was written').toBe(true);
+    expect(disk.has(newest), 'not renamed, because its checksums are valid').toBe(true);
   });
 
-  describe('far behind the beginning of the log', () => {
+  describe('with a snapshot far into the log', () => {
     /** Creates a long log whose newest snapshot covers the entries up to `index`. */
     async function long(index: number): Promise<MemoryDisk> {
       const { disk, storage } = await openNew({}, { maxWals: 1 });
@@ -548,22 +551,25 @@ describe('snapshots at the start', () => {
 
     it.each([
       ['within a segment', 0],
-      ['where one ends', -1],
-    ])('spare a member all but the last segments before them, %s', async (_where, behind) => {
-      const names = await segments(await long(55));
-      const seventh = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;
-      const disk = await long(seventh + behind);
-      const paths: string[] = [];
-      disk.interceptRead = (path) => void paths.push(path);
+      ['at the end of a segment', -1],
+    ])(
+      'skips all but the last few covered segments if the snapshot is %s',
+      async (_where, behind) => {
+        const names = await segments(await long(55));
+        const seventh = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;
+        const disk = await long(seventh + behind);
+        const paths: string[] = [];
+        disk.interceptRead = (path) => void paths.push(path);
 
-      const { recovered } = await open(disk);
+        const { recovered } = await open(disk);
 
-      expect(recovered.entries.at(-1)?.index).toBe(60);
-      const read = names.filter((name) => paths.includes(`${walFolder}/${name}`));
-      expect(read).toEqual(names.slice(3));
-    });
+        expect(recovered.entries.at(-1)?.index).toBe(60);
+        const read = names.filter((name) => paths.includes(`${walFolder}/${name}`));
+        expect(read).toEqual(names.slice(3));
+      },
+    );
 
-    it('need all of it when they are damaged', async () => {
+    it('reads the whole log if the snapshot is corrupt', async () => {
       const disk = await long(55);
       const path = `${snapFolder}/0000000000000001-0000000000000037.snap`;
       flip(disk, path, disk.bytes(path).length - 3);
@@ -576,7 +582,7 @@ describe('snapshots at the start', () => {
     });
   });
 
-  it('say how large they are, and are not in memory until they are needed', async () => {
+  it('reports the snapshot’s size and reads its chunks lazily', async () => {
     const disk = await twoSnapshots();
 
     const { recovered } = await open(disk);
@@ -588,7 +594,7 @@ describe('snapshots at the start', () => {
     expect(paths).toEqual([newest]);
   });
 
-  it('are not declared damaged because the disk cannot be read', async () => {
+  it('does not treat a read error as a corrupt snapshot', async () => {
     const disk = await twoSnapshots();
     disk.interceptRead = (path) => {
       if (path === newest) throw systemError('EMFILE', { kind: 'create', path });
@@ -601,7 +607,7 @@ describe('snapshots at the start', () => {
     expect(disk.has(newest)).toBe(true);
   });
 
-  it('count only when their marker is in the log', async () => {
+  it('ignores a snapshot that has no marker in the log', async () => {
     const disk = await twoSnapshots();
     const { storage } = await open(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });
@@ -613,7 +619,7 @@ describe('snapshots at the start', () => {
     expect(snapshotText(recovered)).toBe('state at eight');
   });
 
-  it('are missed when the log does not reach back far enough', async () => {
+  it('fails if the log was purged and all snapshots are missing', async () => {
     const { disk, storage } = await openNew({}, { maxWals: 1 });
     for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     await snapshot(storage, { index: 20, term: 1 }, 'twenty');
@@ -627,7 +633,7 @@ describe('snapshots at the start', () => {
     await expect(failure).rejects.toThrow('remove it from the cluster, delete its data directory');
   });
 
-  it('are missed when the log begins behind the only one that is left', async () => {
+  it('fails if the log starts after the only remaining snapshot', async () => {
     const { disk, storage } = await openNew({}, { maxWals: 1, maxSnapshots: 0 });
     for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     for (const index of [2, 20, 25]) await snapshot(storage, { index, term: 1 }, 'state');
@@ -639,7 +645,7 @@ describe('snapshots at the start', () => {
     await expect(open(disk)).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
   });
 
-  it('are refused, and left alone, where one is that of another cluster', async () => {
+  it('rejects a snapshot of another cluster and leaves it in place', async () => {
     const disk = await twoSnapshots();
     const other = { fs: disk, folder: '/', identity: { ...identity, clusterId: 'c2' }, token: '1' };
     const writer = await createSnapshotFile({ ...other, meta: { index: 8, term: 1, voters: [] } });
@@ -651,7 +657,7 @@ describe('snapshots at the start', () => {
     expect(disk.has(newest)).toBe(true);
   });
 
-  it('that were received and never needed are not what the log is cut for', async () => {
+  it('does not purge the log for a snapshot that was received but never installed', async () => {
     const { disk, storage } = await openNew({}, { maxWals: 1 });
     for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     await snapshot(storage, { index: 3, term: 1 }, 'three');
@@ -668,7 +674,7 @@ describe('snapshots at the start', () => {
     expect(recovered.entries.at(-1)?.index).toBe(30);
   });
 
-  it('go only when the marker of the one that replaces them is durable', async () => {
+  it('purges an old snapshot only after the marker of its replacement is durable', async () => {
     const disk = await twoSnapshots();
     const { storage } = await open(disk, { maxSnapshots: 2 });
     disk.intercept = ({ kind, path }) => {
@@ -684,7 +690,7 @@ describe('snapshots at the start', () => {
     expect(snapshotText(recovered)).toBe('state at four');
   });
 
-  it('that a crash left half written are removed', async () => {
+  it('removes snapshots that a crash left partially written', async () => {
     const disk = await twoSnapshots();
     const { storage } = await open(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });

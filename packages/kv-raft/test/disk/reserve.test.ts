@@ -11,7 +11,7 @@ async function write(disk: MemoryDisk, name: string, content: Buffer): Promise<v
   await file.close();
 }
 
-it('is made of bytes that cannot be made smaller, whatever a crash left of it, and is there when it has its name', async () => {
+it('replaces crash leftovers with a reserve of random bytes, and syncs it before the rename', async () => {
   const disk = new MemoryDisk();
   await write(disk, '/reserve.tmp', Buffer.from('left'));
 
@@ -25,9 +25,9 @@ it('is made of bytes that cannot be made smaller, whatever a crash left of it, a
 });
 
 it.each([
-  ['of zeros, as older versions left it, is made anew', Buffer.alloc(4096), false],
-  ['with some zeros stays', Buffer.alloc(4096).fill(7, 0, 3), true],
-])('one %s', async (_what, content, stays) => {
+  ['recreates a zero-filled reserve from an older version', Buffer.alloc(4096), false],
+  ['keeps a reserve that is only partly zeros', Buffer.alloc(4096).fill(7, 0, 3), true],
+])('%s', async (_what, content, stays) => {
   const disk = new MemoryDisk();
   await write(disk, path, content);
 
@@ -38,9 +38,9 @@ it.each([
 });
 
 it.each([
-  ['nothing, and says so', undefined],
-  ['the old one', Buffer.alloc(4096)],
-])('leaves %s where there is no space for it', async (_what, old) => {
+  ['returns false and leaves no file', undefined],
+  ['keeps the old reserve', Buffer.alloc(4096)],
+])('%s if there is no space for a new reserve', async (_what, old) => {
   const disk = new MemoryDisk();
   if (old !== undefined) await write(disk, path, old);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
@@ -50,7 +50,7 @@ it.each([
   expect(await disk.list('/')).toEqual(old === undefined ? [] : ['reserve']);
 });
 
-it('of no bytes is no file', async () => {
+it('creates no file for a reserve of 0 bytes', async () => {
   const disk = new MemoryDisk();
 
   expect(await new Reserve(disk, '/', 0).fill()).toBe(true);
@@ -58,7 +58,7 @@ it('of no bytes is no file', async () => {
   expect(await disk.list('/')).toEqual([]);
 });
 
-it('is given back once, also while it is being made', async () => {
+it('releases the reserve only once, even while it is being filled', async () => {
   const disk = new MemoryDisk();
   const reserve = new Reserve(disk, '/', 4096);
   void reserve.fill();

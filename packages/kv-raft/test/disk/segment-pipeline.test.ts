@@ -20,7 +20,7 @@ async function pipelineOn(disk: MemoryDisk, segmentBytes = 4096): Promise<Segmen
 it.each([
   ['there is space', 4096],
   ['the disk is full', 1024],
-])('leaves the segment alone that has no name of its own yet, when %s', async (_, free) => {
+])('does not overwrite a taken segment that has not been renamed yet, when %s', async (_, free) => {
   const disk = new MemoryDisk();
   const pipeline = await pipelineOn(disk);
   disk.failWith('ENOSPC', ({ kind, bytes = 0 }) => kind === 'write' && bytes > free);
@@ -32,7 +32,7 @@ it.each([
   expect(disk.bytes(path).subarray(0, 4).toString()).toBe('mine');
 });
 
-it('prepares one at a time although somebody looks while one is taken on a full disk', async () => {
+it('prepares one segment at a time if a space check overlaps a take on a full disk', async () => {
   const disk = new MemoryDisk();
   const pipeline = await pipelineOn(disk);
   let looking: Promise<void> | undefined;
@@ -51,7 +51,7 @@ it('prepares one at a time although somebody looks while one is taken on a full 
   expect([whole, await small?.size()]).toEqual([undefined, 1024]);
 });
 
-it('prepares one by itself at the first look, and no other while it is there', async () => {
+it('prepares a segment on the first space check, and no other while it exists', async () => {
   const disk = new MemoryDisk();
   const pipeline = await pipelineOn(disk);
   const before = disk.has(path);
@@ -64,7 +64,7 @@ it('prepares one by itself at the first look, and no other while it is there', a
   expect(disk.operations).toHaveLength(length);
 });
 
-it('looks for space again after it had none to give', async () => {
+it('retries on the next space check after a take found no space', async () => {
   const disk = new MemoryDisk();
   const pipeline = await pipelineOn(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
@@ -72,7 +72,7 @@ it('looks for space again after it had none to give', async () => {
   const { length } = disk.operations;
   pipeline.beginFirst();
   await pipeline.close();
-  expect(disk.operations, 'nobody asked for that').toHaveLength(length);
+  expect(disk.operations, 'no preparation was requested').toHaveLength(length);
 
   disk.intercept = () => undefined;
   await pipeline.look();
@@ -80,21 +80,18 @@ it('looks for space again after it had none to give', async () => {
   expect([none, disk.has(path)]).toEqual([undefined, true]);
 });
 
-it.each([4096, 2_500_000])(
-  'prepares %i bytes, all zeros, which a power failure spares',
-  async (size) => {
-    const disk = new MemoryDisk();
-    const pipeline = await pipelineOn(disk, size);
+it.each([4096, 2_500_000])('durably prepares a segment of %i zero bytes', async (size) => {
+  const disk = new MemoryDisk();
+  const pipeline = await pipelineOn(disk, size);
 
-    await pipeline.look();
+  await pipeline.look();
 
-    await disk.syncDirectory('/');
-    await disk.syncDirectory('/wal');
-    expect(disk.crash({ kind: 'power' }).bytes(path).equals(Buffer.alloc(size))).toBe(true);
-  },
-);
+  await disk.syncDirectory('/');
+  await disk.syncDirectory('/wal');
+  expect(disk.crash({ kind: 'power' }).bytes(path).equals(Buffer.alloc(size))).toBe(true);
+});
 
-it('leaves nothing on a full disk, and tries again', async () => {
+it('cleans up after a full disk, and retries', async () => {
   const disk = new MemoryDisk();
   const pipeline = await pipelineOn(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'sync');

@@ -30,14 +30,14 @@ async function read(path: string, reader = identity): Promise<string[]> {
   return parts;
 }
 
-describe('a snapshot file on a real disk', () => {
-  it('reads as it was written, with its empty last chunk', async () => {
+describe('snapshot files', () => {
+  it('round-trips chunks, including an empty last one', async () => {
     const path = await write(temporaryFolder(), ['first', 'second', '']);
 
     expect(await read(path)).toEqual(['index 7', 'first', 'second', '']);
   });
 
-  it('reads as it was written, also where chunks are larger than what is read at once', async () => {
+  it('round-trips chunks that are larger than the read buffer', async () => {
     const chunks = [
       'small',
       'x'.repeat(1_500_000),
@@ -53,7 +53,7 @@ describe('a snapshot file on a real disk', () => {
     expect(found.join() === chunks.join()).toBe(true);
   });
 
-  it('is named by term and index, and appears only when it is whole', async () => {
+  it('names the file by term and index, but only once it is complete', async () => {
     const folder = temporaryFolder();
     const writer = await createSnapshotFile({ fs: realDiskFs, folder, identity, meta, token: '4' });
     await writer.write(Buffer.from('half'));
@@ -69,7 +69,7 @@ describe('a snapshot file on a real disk', () => {
     expect(parseSnapshotName('0000000000000002-0000000000000007.snap.4.tmp')).toBeUndefined();
   });
 
-  it('leaves nothing behind when it is abandoned', async () => {
+  it('leaves no file behind when a snapshot is abandoned', async () => {
     const folder = temporaryFolder();
     const writer = await createSnapshotFile({ fs: realDiskFs, folder, identity, meta, token: '1' });
     await writer.write(Buffer.from('half'));
@@ -79,7 +79,7 @@ describe('a snapshot file on a real disk', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('has the checksums that other versions know: those of zlib, through the whole file', async () => {
+  it('uses a running zlib CRC-32 over the whole file, as other versions expect', async () => {
     const bytes = readFileSync(await write(temporaryFolder(), ['text', '']));
     const covered: Buffer[] = [bytes.subarray(0, 8)];
     const found: number[] = [];
@@ -88,10 +88,10 @@ describe('a snapshot file on a real disk', () => {
       found.push(bytes.readUInt32BE(at + 4) - crc32(Buffer.concat(covered)));
     }
 
-    expect(found, 'description, two chunks, end').toEqual([0, 0, 0, 0]);
+    expect(found, 'metadata, two data chunks and the end chunk').toEqual([0, 0, 0, 0]);
   });
 
-  it('is refused when any single byte of it changed, or it was cut anywhere', async () => {
+  it('rejects a file with any changed byte, or truncated at any offset', async () => {
     const path = await write(temporaryFolder(), ['first', 'second']);
     const whole = readFileSync(path);
 
@@ -105,7 +105,7 @@ describe('a snapshot file on a real disk', () => {
     }
   });
 
-  it('says so when a chunk is absurdly long, before it makes room for it', async () => {
+  it('rejects an oversized chunk before allocating memory for it', async () => {
     const path = await write(temporaryFolder(), ['first']);
     const bytes = readFileSync(path);
     bytes.writeUInt32BE(2 ** 31, 8);
@@ -114,7 +114,7 @@ describe('a snapshot file on a real disk', () => {
     await expect(read(path)).rejects.toThrow('a chunk of 2147483648 bytes is not allowed');
   });
 
-  it('does not take a failing disk for a full one', async () => {
+  it('does not report an I/O error as a full disk', async () => {
     const disk = new MemoryDisk();
     disk.failWith('EIO', ({ kind }) => kind === 'sync');
     const writer = await createSnapshotFile({ fs: disk, folder: '/', identity, meta, token: '1' });
@@ -122,7 +122,7 @@ describe('a snapshot file on a real disk', () => {
     await expect(writer.finish()).rejects.toMatchObject({ code: 'EIO' });
   });
 
-  it('of another cluster is refused, and so is one under the name of another', async () => {
+  it('rejects a snapshot of another cluster, and one with the wrong file name', async () => {
     const folder = temporaryFolder();
     const path = await write(folder, ['first']);
     const renamed = join(folder, snapshotName({ term: 2, index: 8 }));
@@ -135,7 +135,7 @@ describe('a snapshot file on a real disk', () => {
   });
 
   it.each(['write', 'sync', 'create', 'rename'] as const)(
-    'says E_NO_SPACE when a %s finds the disk full, and leaves no file open or behind',
+    'fails with E_NO_SPACE if a %s hits a full disk, and leaves no file behind',
     async (kind) => {
       const disk = new MemoryDisk();
       await disk.makeDirectory('/snap');

@@ -18,7 +18,7 @@ function spaceOn(disk: MemoryDisk): { space: Space; clock: ManualClock; states: 
 const full = (): Promise<never> =>
   Promise.reject(systemError('ENOSPC', { kind: 'write', path: '/log' }));
 
-it('there is space again when the reserve is whole, and not before', async () => {
+it('reports free space only once the reserve is refilled', async () => {
   const disk = new MemoryDisk();
   const { space, states } = spaceOn(disk);
   await expect(space.need('gives up', full)).rejects.toMatchObject({ code: 'E_NO_SPACE' });
@@ -32,7 +32,7 @@ it('there is space again when the reserve is whole, and not before', async () =>
   expect([before, states]).toEqual([['full'], ['full', 'ok']]);
 });
 
-it('the reserve takes no space that a write waits for, and none before it is needed', async () => {
+it('refills the reserve only after a full disk, and not while a write waits for space', async () => {
   const disk = new MemoryDisk();
   const { space, clock } = spaceOn(disk);
   await space.look();

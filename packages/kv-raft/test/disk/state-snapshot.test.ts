@@ -24,8 +24,8 @@ function texts(chunks: Iterable<Uint8Array>): string[] {
   return Array.from(chunks, (chunk) => Buffer.from(chunk).toString());
 }
 
-describe('a snapshot of the state', () => {
-  it('of v2 alone is one that every release reads, and may have empty chunks', () => {
+describe('state snapshots', () => {
+  it('uses format 1 for v2-only state, and allows empty chunks', () => {
     const chunks = allOf(beginStateSnapshot(state, machine('a', '', 'b')));
     const reader = new StateReader(chunks);
 
@@ -35,7 +35,7 @@ describe('a snapshot of the state', () => {
     expect([...reader.rest()]).toEqual([]);
   });
 
-  it('has a section for each machine, of which not all need be read', () => {
+  it('has one section per state machine, and skips unread chunks', () => {
     const more = [
       { tag: 'v3', source: machine('c', 'd', 'e') },
       { tag: 'v2', source: machine('f') },
@@ -56,7 +56,7 @@ describe('a snapshot of the state', () => {
     expect(begins).toEqual(['v3 c', 'v2 f']);
   });
 
-  it('is cancelled with all that is left of it', () => {
+  it('cancels all unfinished sources when it is canceled', () => {
     const sources = [machine(), machine('b'), machine('c')];
     const [v2 = machine(), ...others] = sources;
     const more = others.map((source) => ({ tag: 'v3', source }) as const);
@@ -71,14 +71,18 @@ describe('a snapshot of the state', () => {
 
   it.each([
     ['is empty', [], 'its header is not readable'],
-    ['begins with something else', ['?'], 'its header is not readable'],
+    ['has an invalid header', ['?'], 'its header is not readable'],
     [
-      'has a later format',
+      'has a newer format',
       ['{"format":3}'],
       'its format 3 is from a newer version of Corral: use that version',
     ],
-    ['ends behind a section', ['{"format":2}', 'a', ''], 'it ends before the name of a section'],
-  ])('that %s is refused', (_, chunks, message) => {
+    [
+      'ends after a section separator',
+      ['{"format":2}', 'a', ''],
+      'it ends before the name of a section',
+    ],
+  ])('rejects a snapshot that %s', (_, chunks, message) => {
     const read = (): unknown => {
       const reader = new StateReader(chunks.map((chunk) => Buffer.from(chunk)));
       return [texts(reader.first()), ...reader.rest()];

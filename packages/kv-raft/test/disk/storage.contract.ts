@@ -20,7 +20,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
   const batch = { hardState: undefined, installed: undefined };
 
   describe(`storage: ${name}`, () => {
-    it('begins with the first entries and gives back what was saved', async () => {
+    it('recovers the initial entries and everything that was saved', async () => {
       const { storage, again } = await make(first);
 
       await storage.save({ ...batch, runs: [entries(4, 5, 2)], hardState: hard(2, 3, 'b') });
@@ -34,7 +34,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
       await next.close();
     });
 
-    it('completes saves in the order in which they were asked for', async () => {
+    it('completes saves in call order', async () => {
       const { storage, again } = await make(first);
       const done: number[] = [];
 
@@ -50,7 +50,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
       expect((await again()).recovered.entries).toHaveLength(7);
     });
 
-    it('keeps an own snapshot that was committed, and the log behind it', async () => {
+    it('recovers a committed local snapshot and the log after it', async () => {
       const { storage, again } = await make(first);
       const meta = { index: 2, term: 1, voters: ['a1'] };
       const writer = await storage.createSnapshot(meta);
@@ -71,7 +71,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
       expect(recovered.entries.at(-1)?.index).toBe(3);
     });
 
-    it('forgets a snapshot that was abandoned or not committed', async () => {
+    it('ignores a snapshot that was abandoned or not committed', async () => {
       const { storage, again } = await make(first);
       const abandoned = await storage.createSnapshot({ index: 2, term: 1, voters: ['a1'] });
       await abandoned.write(Buffer.from('half'));
@@ -83,7 +83,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
       expect((await again()).recovered.snapshot).toBeUndefined();
     });
 
-    it('lets a snapshot of the leader take the place of the whole log', async () => {
+    it('replaces the whole log with a snapshot from the leader', async () => {
       const { storage, again } = await make(first);
       const meta = { index: 50, term: 4, voters: ['a1', 'b2'] };
       const writer = await storage.createSnapshot(meta);

@@ -14,7 +14,7 @@ describeStorage('memory', (first) => {
   });
 });
 
-describeStorage('files on a disk in memory, after a power failure', async (first) => {
+describeStorage('files on a simulated disk, across a power failure', async (first) => {
   const { disk, storage } = await openNew(first);
   return { storage, again: () => open(disk.crash({ kind: 'power' })) };
 });

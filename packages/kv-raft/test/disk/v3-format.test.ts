@@ -27,8 +27,8 @@ async function formats(disk: MemoryDisk): Promise<readonly number[]> {
   );
 }
 
-describe('the format of the log', () => {
-  it('changes before the first entry of the v3 API, and stays', async () => {
+describe('log format', () => {
+  it('is raised before the first v3 entry, and stays raised', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const first = await open(disk);
@@ -47,7 +47,7 @@ describe('the format of the log', () => {
     expect(await formats(disk)).toEqual([1, 2]);
   });
 
-  it('changes also where a former life has left more records than there are formats', async () => {
+  it('is raised after a restart, regardless of how many records the log has', async () => {
     const { disk, storage } = await openNew();
     for (const i of [1, 2, 3, 4]) await save(storage, [[setEntry(i, 'a', 'x')]], hard(1, i));
     await storage.close();
@@ -58,7 +58,7 @@ describe('the format of the log', () => {
     expect(await formats(disk)).toEqual([1, 2]);
   });
 
-  it('changes before a snapshot with such data takes effect', async () => {
+  it('is raised before a snapshot with v3 data is installed', async () => {
     const { disk, storage } = await openNew();
     const applier = new Applier(nobody, { v3: new Counter() });
     applier.apply(addEntry(1));
@@ -74,7 +74,7 @@ describe('the format of the log', () => {
     expect((await open(disk)).recovered.snapshot?.meta).toEqual(meta);
   });
 
-  it('stays for a snapshot without such data, which older versions read', async () => {
+  it('stays at 1 for a snapshot without v3 data, so older versions can read the log', async () => {
     const { disk, storage } = await openNew();
 
     await install(storage, { index: 1, term: 1 }, 'state');
@@ -82,7 +82,7 @@ describe('the format of the log', () => {
     expect(await formats(disk)).toEqual([1]);
   });
 
-  it('changes once more before the first learner', async () => {
+  it('is raised again before the first learner is added', async () => {
     const { disk, storage } = await openNew();
     const change = { kind: 'addLearner', node: 'b2', context: new Uint8Array(0) } as const;
     const learner = {
@@ -100,7 +100,7 @@ describe('the format of the log', () => {
     expect((await open(disk)).recovered.entries.at(-1)?.change).toMatchObject({ node: 'b2' });
   });
 
-  it('changes before a snapshot that tells of learners takes effect', async () => {
+  it('is raised before a snapshot with learners is installed', async () => {
     const { disk, storage } = await openNew();
     const meta = { index: 1, term: 1, voters: ['a1'], learners: ['b2'] };
     const writer = await storage.createSnapshot(meta);
@@ -114,6 +114,6 @@ describe('the format of the log', () => {
   });
 });
 
-it('a member without the v3 API can go on with the first format, another one with all', () => {
+it('supports format 1 without the v3 API, and all formats with it', () => {
   expect([levelWith(undefined), levelWith({})]).toEqual([1, 3]);
 });

@@ -17,8 +17,8 @@ import {
   walFolder,
 } from '../support/members.js';
 
-describe('the log', () => {
-  it('gives back what was saved, in order, with the newest hard state', async () => {
+describe('WAL', () => {
+  it('recovers the saved entries in order, with the latest hard state', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 3, 1), hardState: hard(1, 3) });
 
     await save(storage, [entries(4, 6, 2)], hard(2, 3, 'b2'));
@@ -32,7 +32,7 @@ describe('the log', () => {
     expect(recovered.identity).toEqual({ clusterId: 'c1', memberId: 'a1' });
   });
 
-  it('lets a later run overwrite what an earlier one wrote', async () => {
+  it('lets a later run overwrite the entries of an earlier one', async () => {
     const { disk, storage } = await openNew();
 
     await save(storage, [entries(1, 5, 1), entries(3, 4, 2)], hard(2));
@@ -42,7 +42,7 @@ describe('the log', () => {
     expect(texts(recovered.entries)).toEqual(texts([...entries(1, 2, 1), ...entries(3, 4, 2)]));
   });
 
-  it('says that a batch is saved only after its sync', async () => {
+  it('resolves a save only after it is synced', async () => {
     const { disk, storage } = await openNew();
     disk.operations.length = 0;
 
@@ -53,7 +53,7 @@ describe('the log', () => {
     await storage.close();
   });
 
-  it('counts its writes, their bytes and how long each took', async () => {
+  it('records the count, size and duration of its writes', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();
@@ -83,7 +83,7 @@ describe('the log', () => {
     expect(metrics.snapshotFsyncs.render()).toContain('snapshot_syncs_sum 0.003');
   });
 
-  it('gives back no entries from long before the last snapshot', async () => {
+  it('recovers only the catch-up entries from before the last snapshot', async () => {
     const disk = new MemoryDisk();
     const roomy = { segmentBytes: 4 * 1024 * 1024 };
     await create(disk, {}, roomy);
@@ -100,7 +100,7 @@ describe('the log', () => {
     );
   });
 
-  it('goes back to whatever snapshot is whole: the log holds all entries behind it', async () => {
+  it('keeps enough entries to fall back to an older intact snapshot repeatedly', async () => {
     const disk = new MemoryDisk();
     const roomy = { segmentBytes: 8 * 1024 * 1024 };
     const damage = (index: number): void => {
@@ -128,34 +128,31 @@ describe('the log', () => {
 
   it.each([
     ['died before its sync', new MachineStopped('stopped')],
-    ['died of a failing sync', new Error('EIO')],
-  ])(
-    'makes the last record of a process that %s durable before it relies on it',
-    async (_, cause) => {
-      const { disk, storage } = await openNew();
-      disk.intercept = ({ kind, path }) => {
-        if (kind === 'sync' && path.endsWith('.wal')) throw cause;
-      };
-      await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toMatchObject({
-        code: 'E_STORAGE_FAILED',
-      });
+    ['exited on a failed sync', new Error('EIO')],
+  ])('makes the last record durable at startup if the previous process %s', async (_, cause) => {
+    const { disk, storage } = await openNew();
+    disk.intercept = ({ kind, path }) => {
+      if (kind === 'sync' && path.endsWith('.wal')) throw cause;
+    };
+    await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toMatchObject({
+      code: 'E_STORAGE_FAILED',
+    });
 
-      // The next process sees the bytes in the page cache.
-      const next = disk.crash({ kind: 'process' });
-      const second = await open(next);
-      const { offset = 0, end = 0 } = recordsIn(next, await lastIn(next)).at(-1) ?? {};
-      const written = next.operations.find(({ kind }) => kind === 'write');
-      const afterPowerLoss = await open(next.crash({ kind: 'power' }));
+    // The next process sees the bytes in the page cache.
+    const next = disk.crash({ kind: 'process' });
+    const second = await open(next);
+    const { offset = 0, end = 0 } = recordsIn(next, await lastIn(next)).at(-1) ?? {};
+    const written = next.operations.find(({ kind }) => kind === 'write');
+    const afterPowerLoss = await open(next.crash({ kind: 'power' }));
 
-      expect(written?.bytes).toBe(end - offset);
-      expect(texts(second.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
-      expect(texts(afterPowerLoss.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
-    },
-  );
+    expect(written?.bytes).toBe(end - offset);
+    expect(texts(second.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
+    expect(texts(afterPowerLoss.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
+  });
 });
 
-describe('a disk that fails', () => {
-  it('ends the log at the first failing sync, and tries nothing again', async () => {
+describe('WAL on a failing or full disk', () => {
+  it('fails permanently at the first failed sync, without retrying', async () => {
     const { disk, storage } = await openNew();
     let failing = 1;
     disk.intercept = ({ kind, path }) => {
@@ -177,7 +174,7 @@ describe('a disk that fails', () => {
     expect(disk.operations.filter(({ kind }) => kind !== 'remove')).toEqual([]);
   });
 
-  it('is written no more when another process holds the data directory', async () => {
+  it('stops writing once another process holds the data directory', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const confirmHeld = vi.fn<() => void>();
@@ -193,7 +190,7 @@ describe('a disk that fails', () => {
     expect(disk.operations.filter(({ path }) => path.endsWith('.wal'))).toEqual([]);
   });
 
-  it('acknowledges nothing that it wrote while another process took the data directory', async () => {
+  it('does not acknowledge a write during which another process took over the directory', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const isWritten = (): boolean => disk.operations.some(({ path }) => path.endsWith('.wal'));
@@ -208,7 +205,7 @@ describe('a disk that fails', () => {
     expect(isWritten()).toBe(true);
   });
 
-  it('that has no space for a write gets the reserve, once, and then waits for more', async () => {
+  it('releases the reserve when a write runs out of space, and waits the next time', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();
@@ -234,7 +231,7 @@ describe('a disk that fails', () => {
     expect(storage.stats.lastSavedIndex).toBe(2);
   });
 
-  it('that stays full while its member stops gives nothing out as saved', async () => {
+  it('rejects a pending save if the disk is still full at shutdown', async () => {
     const { disk, storage } = await openNew();
     disk.failWith('EDQUOT', ({ kind }) => kind === 'write');
     const waiting = expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('is full');
@@ -246,7 +243,7 @@ describe('a disk that fails', () => {
     expect((await open(disk)).recovered.entries).toEqual([]);
   });
 
-  it('that is full when its member starts gives up the reserve', async () => {
+  it('releases the reserve if the disk is full at startup', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();
@@ -264,8 +261,8 @@ describe('a disk that fails', () => {
   });
 
   it.each([
-    ['a small first one is nearly full', 8192],
-    ['one of full size is nearly full', 4096],
+    ['a small first segment is nearly full', 8192],
+    ['a full-size segment is nearly full', 4096],
   ])('prepares the next segment as soon as %s', async (_when, segmentBytes) => {
     const { disk, storage } = await openNew({}, { segmentBytes });
     const next = `${walFolder}/next.tmp`;
@@ -280,7 +277,7 @@ describe('a disk that fails', () => {
     expect(await segments(disk)).toHaveLength(1);
   });
 
-  it('says so within a second when the next segment cannot be prepared', async () => {
+  it('reports a failure to prepare the next segment within a second', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     disk.failWith('EIO', ({ kind, path }) => kind === 'sync' && path.endsWith('next.tmp'));
@@ -294,7 +291,7 @@ describe('a disk that fails', () => {
     await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('cannot prepare');
   });
 
-  it('reports a full disk, goes on in the present segment, and then in the reserve', async () => {
+  it('reports a full disk, fills the current segment, and then uses the reserve’s space', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const reserve = '/data/member/reserve';
@@ -318,7 +315,7 @@ describe('a disk that fails', () => {
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`).length).toBeLessThanOrEqual(2048);
   });
 
-  it('waits when even the reserve is used up, and goes on when there is space', async () => {
+  it('waits when the reserve is used up, and resumes when there is space', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     disk.failWith('ENOSPC', ({ kind, path }) => kind === 'write' && path.endsWith('next.tmp'));
@@ -343,7 +340,7 @@ describe('a disk that fails', () => {
     expect(recovered.entries.map(({ index }) => index)).toEqual(saved);
   });
 
-  it('has space again also after a snapshot found none for the segment of its marker', async () => {
+  it('reports free space again after a snapshot marker failed for lack of a new segment', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();
@@ -368,7 +365,7 @@ describe('a disk that fails', () => {
     expect(states).toEqual(['full', 'ok']);
   });
 
-  it('takes up writing and makes a new reserve when there is space again', async () => {
+  it('reports free space and recreates the reserve once the disk has room', async () => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();

@@ -32,12 +32,12 @@ function snapshot(): Buffer {
   return readFileSync(join(member().dataDir, 'member/snap/db'));
 }
 
-describe('data that are brought', () => {
+describe('importData', () => {
   it.each([
-    ['the folder of a member', (dataDir: string) => dataDir],
-    ['what is in it', (dataDir: string) => join(dataDir, 'member')],
+    ['a data directory', (dataDir: string) => dataDir],
+    ['a member directory', (dataDir: string) => join(dataDir, 'member')],
     [
-      'the same by another name',
+      'a renamed member directory',
       (dataDir: string) => {
         const saved = join(temporaryFolder(), 'saved');
         renameSync(join(dataDir, 'member'), saved);
@@ -45,14 +45,14 @@ describe('data that are brought', () => {
       },
     ],
     [
-      'a link to it',
+      'a symlink to a data directory',
       (dataDir: string) => {
         const link = join(temporaryFolder(), 'link');
         symlinkSync(dataDir, link);
         return link;
       },
     ],
-  ])('are %s, which stays as it is', async (_what, place) => {
+  ])('imports %s without modifying it', async (_what, place) => {
     const { dataDir, revision } = member('3.6');
     const path = place(dataDir);
     const files = checksums(path);
@@ -68,13 +68,13 @@ describe('data that are brought', () => {
   });
 
   it.each([
-    ['as it is', (bytes: Buffer) => bytes],
-    ['packed by gzip', (bytes: Buffer) => gzipSync(bytes)],
+    ['uncompressed', (bytes: Buffer) => bytes],
+    ['gzipped', (bytes: Buffer) => gzipSync(bytes)],
     [
-      'packed with the space that bbolt reserves',
+      'gzipped with bbolt’s preallocated space',
       (bytes: Buffer) => gzipSync(Buffer.concat([bytes, Buffer.alloc(16 * 2 ** 20)])),
     ],
-  ])('are a snapshot, %s', async (_how, pack) => {
+  ])('imports a snapshot that is %s', async (_how, pack) => {
     const path = join(temporaryFolder(), 'backup');
     writeFileSync(path, pack(snapshot()));
 
@@ -83,7 +83,7 @@ describe('data that are brought', () => {
     expect(facts).toMatchObject({ origin: 'etcd 3.5', v3 });
   });
 
-  it('are keys and users of the v2 API', async () => {
+  it('imports v2 keys and users', async () => {
     const dataDir = temporaryFolder();
     layFixture(dataDir);
 
@@ -94,7 +94,7 @@ describe('data that are brought', () => {
   });
 });
 
-describe('what cannot be brought', () => {
+describe('importData errors', () => {
   const refusal = async (path: string): Promise<string> => {
     const error: unknown = await bringData(path, tools).catch((thrown: unknown) => thrown);
     const { code, message } = error as { code: string; message: string };
@@ -110,11 +110,11 @@ describe('what cannot be brought', () => {
   };
 
   it.each([
-    ['nothing', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
+    ['a missing path', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
     ['an empty file', () => fileOf(''), 'E_ETCD_DAMAGED PATH is empty'],
-    ['a short text', () => fileOf('k1=v1\n'), 'E_ETCD_MISSING PATH is not an etcd snapshot'],
+    ['a short text file', () => fileOf('k1=v1\n'), 'E_ETCD_MISSING PATH is not an etcd snapshot'],
     [
-      'a link to itself',
+      'a symlink loop',
       () => {
         const path = join(temporaryFolder(), 'link');
         symlinkSync(path, path);
@@ -123,27 +123,27 @@ describe('what cannot be brought', () => {
       "E_ETCD_ACCESS PATH cannot be read: ELOOP: too many symbolic links encountered, stat 'PATH'",
     ],
     [
-      'another file',
+      'a file that is not a database',
       () => fileOf('apiVersion: v1\n'.repeat(1_000)),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it has no valid header.',
     ],
     [
-      'half a snapshot',
+      'a truncated snapshot',
       () => fileOf(snapshot().subarray(0, 9_000)),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it is truncated.',
     ],
     [
-      'half a packed snapshot',
+      'a truncated gzipped snapshot',
       () => fileOf(gzipSync(snapshot()).subarray(0, 900)),
       'E_ETCD_DAMAGED PATH cannot be decompressed: unexpected end of file',
     ],
     [
-      'a gzip file of zeros, which is not read to its damaged end',
+      'a gzip file of zeros, without reading to its corrupt end',
       () => fileOf(zeros(8).subarray(0, -20)),
       'E_ETCD_MISSING PATH is not an etcd snapshot',
     ],
     [
-      'a compressed archive, which is not read to its damaged end',
+      'a compressed archive, without reading to its corrupt end',
       () => fileOf(Buffer.concat([gzipSync(tarHeader), zeros(8).subarray(0, -20)])),
       'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
@@ -168,7 +168,7 @@ describe('what cannot be brought', () => {
       'E_ETCD_MISSING PATH is not a regular file or a directory: save the snapshot to a file first',
     ],
     [
-      'a snapshot with a changed byte',
+      'a snapshot with a wrong hash',
       () => fileOf(Buffer.concat([snapshot(), Buffer.alloc(32)])),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: its SHA-256 checksum does not match.',
     ],
@@ -178,13 +178,13 @@ describe('what cannot be brought', () => {
       'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
     [
-      'an empty folder',
+      'an empty directory',
       () => temporaryFolder(),
       'E_ETCD_MISSING PATH contains no etcd data: it has neither a "member" directory nor a ' +
         'snapshot.db file',
     ],
     [
-      'the folder of a proxy',
+      'the data directory of a proxy',
       () => {
         const path = temporaryFolder();
         mkdirSync(join(path, 'proxy'));
@@ -193,7 +193,7 @@ describe('what cannot be brought', () => {
       'E_ETCD_MISSING PATH is the data directory of a proxy, which has no keys',
     ],
     [
-      'the folder around that of a member',
+      'the parent of a data directory',
       () => join(member().dataDir, '..'),
       'E_ETCD_MISSING PATH contains the data directories of members: specify one of them',
     ],
@@ -216,7 +216,7 @@ describe('what cannot be brought', () => {
       'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' +
         'header. Nothing was changed. Use the data directory of another member, or a backup',
     ],
-  ])('is %s: the reason is said', async (_what, make, text) => {
+  ])('rejects %s', async (_what, make, text) => {
     expect(await refusal(make())).toBe(text);
   });
 });

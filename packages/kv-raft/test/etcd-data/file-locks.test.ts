@@ -13,14 +13,30 @@ const lock = (device: string): string => {
   return `1: POSIX  ADVISORY  WRITE 7 00:17:9 0 EOF\n2: OFDLCK ADVISORY  WRITE -1 ${device}:258 0 EOF\n`;
 };
 
-describe('a lock', () => {
+describe('isListedAsLocked', () => {
   it.each([
-    ['on a plain file system', { dev: 0x811, fdinfo: fdinfo(22), locks: lock('08:11') }, true],
-    ['in a subvolume of btrfs', { dev: 42, fdinfo: fdinfo(69), locks: lock('00:28') }, true],
+    [
+      'finds a lock on an ordinary file system',
+      { dev: 0x811, fdinfo: fdinfo(22), locks: lock('08:11') },
+      true,
+    ],
+    [
+      'finds a lock in a Btrfs subvolume',
+      { dev: 42, fdinfo: fdinfo(69), locks: lock('00:28') },
+      true,
+    ],
     // This happens in a chroot.
-    ['where the mount is not seen', { dev: 0x811, fdinfo: fdinfo(7), locks: lock('08:11') }, true],
-    ['on another device', { dev: 42, fdinfo: fdinfo(69), locks: lock('08:11') }, false],
-  ])('%s is found (%#)', (_where, told, found) => {
+    [
+      'finds a lock if the mount is not visible',
+      { dev: 0x811, fdinfo: fdinfo(7), locks: lock('08:11') },
+      true,
+    ],
+    [
+      'ignores a lock on another device',
+      { dev: 42, fdinfo: fdinfo(69), locks: lock('08:11') },
+      false,
+    ],
+  ])('%s (case %#)', (_where, told, found) => {
     expect(listsLock({ ...told, ino: 258, mounts })).toBe(found);
   });
 });

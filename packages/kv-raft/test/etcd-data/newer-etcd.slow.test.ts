@@ -24,11 +24,13 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 const programs = (process.env['CORRAL_TEST_ETCDS'] ?? '').split(':').filter(Boolean);
 if (programs.length === 0) {
-  tellNotTested('CORRAL_TEST_ETCDS names no etcd: of 3.5 and later, recorded data alone are read');
+  tellNotTested(
+    'CORRAL_TEST_ETCDS is not set: etcd 3.5 and later are tested only with recorded data',
+  );
 }
 
-describe.runIf(etcdFound || programs.length > 0)('data that were written here', () => {
-  it.each([...(etcdFound ? ['etcd'] : []), ...programs])('are served by %s', async (program) => {
+describe.runIf(etcdFound || programs.length > 0)('a data directory written by Corral', () => {
+  it.each([...(etcdFound ? ['etcd'] : []), ...programs])('is served by %s', async (program) => {
     const folder = temporaryFolder();
     const served = layRecorded('3.6', join(folder, 'recorded'));
     const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
@@ -50,13 +52,13 @@ describe.runIf(etcdFound || programs.length > 0)('data that were written here', 
   });
 });
 
-describe.runIf(programs.length > 0)('a real etcd', () => {
+describe.runIf(programs.length > 0)('a data directory written by a real etcd', () => {
   describe.each(programs)('%s', (program) => {
     it.each([
       ['SIGTERM', 'its database', []],
-      ['SIGKILL', 'its log alone', ['--backend-batch-interval', '1h']],
+      ['SIGKILL', 'its log only', ['--backend-batch-interval', '1h']],
       ['SIGKILL', 'a snapshot and its log', ['--snapshot-count', '5']],
-    ] as const)('that ended by %s left in %s what is read here', async (signal, _in, words) => {
+    ] as const)('is readable after %s, with the data in %s', async (signal, _in, words) => {
       let served: Recorded | undefined;
       const dataDir = await withEtcd(program, temporaryFolder(), { signal, words }, async (url) => {
         served = await fillV3(url);

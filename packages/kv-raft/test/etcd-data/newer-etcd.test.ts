@@ -8,18 +8,15 @@ import { readInitialData } from '../../src/etcd-data/initial-data.js';
 import { guarded, layRecorded, recordedOf, recordedReleases } from '../support/etcd3-data.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-it.each(recordedReleases)(
-  'the data of a real etcd %s are read as it served them',
-  async (release) => {
-    const dataDir = temporaryFolder();
-    const served = layRecorded(release, dataDir);
+it.each(recordedReleases)('reads the same data that a real etcd %s served', async (release) => {
+  const dataDir = temporaryFolder();
+  const served = layRecorded(release, dataDir);
 
-    const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
-    const { v3 } = await readInitialData(dataDir, tools);
+  const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
+  const { v3 } = await readInitialData(dataDir, tools);
 
-    expect(recordedOf(v3!)).toEqual({ ...served, ...guarded });
-  },
-);
+  expect(recordedOf(v3!)).toEqual({ ...served, ...guarded });
+});
 
 /**
  * Creates a data directory as etcd 3.8 eventually leaves it, with no .snap files and the start of
@@ -43,7 +40,7 @@ it.each([
   ['3.7.0', 'E_ETCD_DAMAGED', /a log file is missing .* already upgraded to etcd 3\.8/],
   ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
 ])(
-  'a data directory of cluster version %s without .snap files is %s',
+  'rejects a directory of cluster version %s without .snap files with %s',
   async (version, code, text) => {
     const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
 

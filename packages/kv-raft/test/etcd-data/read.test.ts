@@ -76,8 +76,8 @@ function keys({ state }: EtcdData): readonly string[] {
   return walk(root?.nodes ?? []);
 }
 
-describe('the bytes', () => {
-  it('have the checksum of Castagnoli', () => {
+describe('extendCrc32c', () => {
+  it('computes the Castagnoli CRC incrementally', () => {
     const text = Buffer.from('123456789');
 
     expect(extendCrc32c(0, text)).toBe(0xe3069283);
@@ -85,8 +85,8 @@ describe('the bytes', () => {
   });
 });
 
-describe.each([2, 3] as const)('the log of etcd %s', (version) => {
-  it('makes the keys that etcd makes of it', async () => {
+describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
+  it('produces the same keys as etcd', async () => {
     const writer = log(version);
     writer.entries([
       put('a', 'one'),
@@ -124,7 +124,7 @@ describe.each([2, 3] as const)('the log of etcd %s', (version) => {
     expect(data.members.map(({ id }) => id)).toEqual([memberId.toString(16)]);
   });
 
-  it('counts what a later leader wrote in the place of older entries, and all that follows', async () => {
+  it('replaces entries that a later leader overwrote, and applies uncommitted ones', async () => {
     const writer = log(version);
     writer.entries([put('a', 'old'), put('b', 'old')], 2);
     writer.goBackTo(4);
@@ -136,7 +136,7 @@ describe.each([2, 3] as const)('the log of etcd %s', (version) => {
     expect([data.index, data.term, data.keptUncommitted]).toEqual([4, 2, 1]);
   });
 
-  it('ends before a record that a crash cut off', async () => {
+  it('stops at a record that was torn by a crash', async () => {
     const writer = log(version);
     writer.entries([put('a', 'one')]);
     const torn = Buffer.alloc(40);
@@ -147,10 +147,10 @@ describe.each([2, 3] as const)('the log of etcd %s', (version) => {
   });
 });
 
-describe('members', () => {
+describe('membership', () => {
   const other = 0xc2n;
 
-  it('come and go by the rules of etcd; what contradicts them has no effect', async () => {
+  it('applies membership changes by etcd’s rules, ignoring conflicting ones', async () => {
     const writer = log();
     const publish = (id: bigint): { data: Buffer } => {
       const path = `/0/members/${id.toString(16)}/attributes`;
@@ -176,7 +176,7 @@ describe('members', () => {
     expect(state.store.index).toBe(7);
   });
 
-  it('have names and a version by requests of their own since etcd 3.5', async () => {
+  it('reads member attributes and the cluster version from the requests of etcd 3.5', async () => {
     const writer = log();
     const header = { 100: message({ 1: 7 }) };
     const about = message({ 1: 'one', 2: 'http://127.0.0.1:2379' });
@@ -193,7 +193,7 @@ describe('members', () => {
     expect(members).toMatchObject([{ name: 'one', clientUrls: ['http://127.0.0.1:2379'] }]);
   });
 
-  it('are learners until they are promoted', async () => {
+  it('keeps members as learners until they are promoted', async () => {
     const writer = log();
     const learner = ',"isLearner":true';
     writer.entries([
@@ -213,7 +213,7 @@ describe('members', () => {
   });
 });
 
-describe('a snapshot', () => {
+describe('snapshots', () => {
   const file = (path: string, value: string, index: number, ends = never): object => {
     const indexes = { CreatedIndex: index, ModifiedIndex: index };
     return { Path: path, ...indexes, ExpireTime: ends, Value: value, Children: null };
@@ -236,7 +236,7 @@ describe('a snapshot', () => {
   };
   const name = (index: number): string => snapshotName({ term: 1, index });
 
-  it('comes before the entries behind it; a damaged one gives way to the one before', async () => {
+  it('skips a corrupt snapshot, loads the previous one and applies the later entries', async () => {
     const writer = log();
     writer.entries([put('a', 'x'), put('b', 'y')]);
     const good = snapshotFile(3, 1, store);
@@ -252,8 +252,8 @@ describe('a snapshot', () => {
   });
 });
 
-describe('the v3 API', () => {
-  it('has what its own requests made, and nothing of the v2 requests among them', async () => {
+describe('v3 data', () => {
+  it('applies the v3 requests in the log and ignores the v2 requests among them', async () => {
     const dataDir = temporaryFolder();
     const putOfV3 = (value: string): { data: Buffer } => ({
       data: message({ 4: message({ 1: 'key', 2: value }), 100: message({ 1: 7 }) }),
@@ -272,7 +272,7 @@ describe('the v3 API', () => {
     });
   });
 
-  it('is read from the database that a leader sent, where etcd was killed before it took that', async () => {
+  it('reads the database received from the leader if etcd was killed before installing it', async () => {
     const dataDir = temporaryFolder();
     const writer = log();
     writer.entries([put('a', 'x')]);
@@ -297,7 +297,7 @@ describe('the v3 API', () => {
     expect(v3?.store.keys).toBe(1);
   });
 
-  it('needs the hashes of passwords that are in the log of old releases: they are in the database', async () => {
+  it('takes password hashes from the database for old releases, and fails if one is missing', async () => {
     const dataDir = temporaryFolder();
     const writer = log();
     const add = (name: string) => ({ data: message({ 1100: message({ 1: name, 2: 'pw' }) }) });
@@ -325,8 +325,8 @@ describe('the v3 API', () => {
   });
 });
 
-describe('damage', () => {
-  it('names file, offset and what is readable, and no file to delete', async () => {
+describe('corrupt etcd data', () => {
+  it('reports the file, offset and last readable entry, and does not advise deleting anything', async () => {
     const dataDir = temporaryFolder();
     const writer = log();
     const [[name, before]] = [...writer.files] as [[string, Buffer]];
@@ -351,7 +351,7 @@ describe('damage', () => {
     expect(isEtcdData({ dataDir })).toBe(true);
   });
 
-  it('is a log file that is far larger than any that etcd writes', async () => {
+  it('rejects a log file far larger than any that etcd writes', async () => {
     const dataDir = temporaryFolder();
     log().write(dataDir);
     const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
@@ -363,7 +363,7 @@ describe('damage', () => {
     });
   });
 
-  it('is a .snap file above the limit, which is not skipped in favor of an older one', async () => {
+  it('rejects an oversized .snap file instead of falling back to an older one', async () => {
     const dataDir = temporaryFolder();
     log().write(dataDir);
     const path = join(dataDir, 'member', 'snap', '0000000000000001-0000000000000001.snap');
@@ -375,7 +375,7 @@ describe('damage', () => {
     );
   });
 
-  it('is told from files that cannot be read', async () => {
+  it('reports unreadable files as E_ETCD_ACCESS, not as corruption', async () => {
     const dataDir = temporaryFolder();
     log().write(dataDir);
     rmSync(join(dataDir, 'member', 'snap'), { recursive: true });
@@ -386,7 +386,7 @@ describe('damage', () => {
     });
   });
 
-  it('is a missing file, and a log that ends before what was committed', async () => {
+  it('rejects a missing log file, and a log that ends before the commit index', async () => {
     const writer = log();
     writer.entries([put('a', 'one')], 9);
     const holed = log();
@@ -403,18 +403,18 @@ describe('damage', () => {
   });
 });
 
-describe('an unknown version', () => {
+describe('data from a newer etcd version', () => {
   const named = v2Request({ method: 'PUT', path: '/0/version', value: '3.8.0' });
 
   it.each([
-    ['by its name', [{ data: named }], 'was written by etcd 3.8'],
+    ['its cluster version', [{ data: named }], 'was written by etcd 3.8'],
     [
-      'by its requests',
+      'an unknown request',
       [{ data: message({ 1303: message({ 1: 'x' }) }) }],
       'a newer version of etcd (1303)',
     ],
-    ['by its entries', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],
-  ])('is said, %s', async (_how, entries, text) => {
+    ['an unknown entry type', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],
+  ])('is detected from %s', async (_how, entries, text) => {
     const writer = log();
     writer.entries(entries);
 

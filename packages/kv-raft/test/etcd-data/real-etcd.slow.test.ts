@@ -37,12 +37,12 @@ function byText(tree: V2Node): unknown {
 }
 
 // The tests run concurrently, because most of them wait for a key to expire.
-describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
+describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }, () => {
   it.each([
     ['SIGKILL', 'its log', 1, []],
     ['SIGTERM', 'a snapshot and its log', 7, ['--snapshot-count', '50']],
   ] as const)(
-    'that ended by %s leaves in %s what is served here',
+    'serves the same data after %s, reading it from %s',
     async (signal, _in, rounds, words) => {
       await using etcd = await startEtcd(words);
       const { dataDir } = etcd;
@@ -75,7 +75,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
   );
 
   it.each([['50'], ['100000']])(
-    `leaves what random requests made, with a snapshot after %s entries (FUZZ_SEED=${seed})`,
+    `serves the result of random requests, with a snapshot every %s entries (FUZZ_SEED=${seed})`,
     async (snapshotCount) => {
       await using etcd = await startEtcd(['--snapshot-count', snapshotCount]);
       const { dataDir } = etcd;
@@ -101,10 +101,10 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
   );
 
   it.each([
-    ['none', 0],
+    ['no', 0],
     ['a few', 3],
     ['many', 300],
-  ])('with %s of the v3 API says so', async (_many, count) => {
+  ])('warns about skipped v3 keys only if there are any (%s keys)', async (_many, count) => {
     await using etcd = await startEtcd();
     const { dataDir } = etcd;
     for (let i = 0; i < count; i += 1) {
@@ -124,7 +124,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
 
   // After SIGKILL, the writes that follow the compaction are only in the log.
   it.each(['SIGTERM', 'SIGKILL'] as const)(
-    'that ended by %s has its keys of the v3 API taken over, with leases, users and history',
+    'imports v3 keys, leases, users and history after %s',
     async (signal) => {
       await using etcd = await startEtcd(commitsLate);
       const { dataDir } = etcd;
@@ -170,7 +170,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
     },
   );
 
-  it('that runs is left alone, and can be backed up', async () => {
+  it('rejects a running etcd, but can back it up', async () => {
     await using etcd = await startEtcd();
     const { dataDir } = etcd;
 
@@ -191,7 +191,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
     expect(copied.tree).toEqual(original.tree);
   });
 
-  it('that went on after its data had been taken over is not forgotten silently', async () => {
+  it('rejects a data directory that etcd wrote to after the import', async () => {
     await using first = await startEtcd();
     const { dataDir } = first;
     await first.end('SIGTERM');
@@ -212,7 +212,7 @@ describe.runIf(etcdFound)('a real etcd 3.4', { concurrent: true }, () => {
   });
 
   it.runIf(etcdctlFound).each([['50'], ['100000']])(
-    'has backups that serve the same here and there, with a snapshot after %s entries',
+    'serves the same data as etcd from an etcdctl backup, with a snapshot every %s entries',
     async (snapshotCount) => {
       await using etcd = await startEtcd(['--snapshot-count', snapshotCount]);
       const { dataDir } = etcd;

@@ -34,9 +34,9 @@ vi.mock('../../src/disk/hold.js', () => ({
 }));
 
 it.each([
-  ['is at work', { file: 'member.tmp/snap/first', isAtWork: true }, 'in use by process 7'],
-  ['is done', { file: 'member/snap/first', isAtWork: false }, 'exists. Use --data-dir'],
-])('a restore leaves alone what another made that %s', async (_when, theirs, why) => {
+  ['is still running', { file: 'member.tmp/snap/first', isAtWork: true }, 'in use by process 7'],
+  ['has finished', { file: 'member/snap/first', isAtWork: false }, 'exists. Use --data-dir'],
+])('does not touch the files of a concurrent restore that %s', async (_when, theirs, why) => {
   const folder = temporaryFolder();
   Object.assign(other, theirs);
   const dataDir = join(folder, 'a');

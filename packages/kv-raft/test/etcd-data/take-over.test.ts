@@ -43,8 +43,8 @@ function layMember(dataDir: string, count: number): void {
   writer.write(dataDir);
 }
 
-describe('the data of a real etcd 3.4', () => {
-  it('is served from a folder beside it, now and later, and stays as it is', async () => {
+describe('importing the data of a real etcd 3.4', () => {
+  it('serves the data from a sibling directory across restarts, without modifying the original', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     const before = layFixture(dataDir);
     const files = checksums(dataDir);
@@ -72,7 +72,7 @@ describe('the data of a real etcd 3.4', () => {
     expect(untouched).toEqual(files);
   });
 
-  it('is not served in the place of another that was put there later', async () => {
+  it('rejects a directory whose data was replaced by another etcd’s after the import', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     layFixture(dataDir);
     await (await startOn(dataDir)).stop(stop);
@@ -88,7 +88,7 @@ describe('the data of a real etcd 3.4', () => {
   it.each([
     ['log files', (dataDir: string) => rmSync(join(dataDir, 'member', 'wal', segmentName(0, 0)))],
     ['entries in the middle of a log file', () => undefined],
-  ])('that went on until it had dropped %s is not forgotten silently', async (_what, purge) => {
+  ])('detects later writes even if etcd has since purged %s', async (_what, purge) => {
     const dataDir = join(temporaryFolder(), 'real');
     layMember(dataDir, 1);
     await (await startOn(dataDir)).stop(stop);
@@ -106,7 +106,7 @@ describe('the data of a real etcd 3.4', () => {
     });
   });
 
-  it('that is not readable any more is gone on with, and a warning', async () => {
+  it('continues with a warning if the original has become unreadable', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     layMember(dataDir, 1);
     await (await startOn(dataDir)).stop(stop);
@@ -124,7 +124,7 @@ describe('the data of a real etcd 3.4', () => {
     );
   });
 
-  it('with a log elsewhere is taken over beside both', async () => {
+  it('imports into siblings of both the data directory and a separate WAL directory', async () => {
     const folder = temporaryFolder();
     const [dataDir, walDir] = [join(folder, 'real'), join(folder, 'log')];
     const before = layFixture(dataDir);
@@ -140,7 +140,7 @@ describe('the data of a real etcd 3.4', () => {
     expect(isEtcdData({ dataDir: `${dataDir}.corral`, walDir: `${walDir}.corral` })).toBe(false);
   });
 
-  it('is taken over by the next start when the first one was killed in the middle of it', async () => {
+  it('completes an import that was interrupted by a kill', async () => {
     const folder = temporaryFolder();
     const [dataDir, walDir] = [join(folder, 'real'), join(folder, 'log')];
     const before = layFixture(dataDir);
@@ -166,7 +166,7 @@ describe('the data of a real etcd 3.4', () => {
     expect(second.memberId).toBe(first.memberId);
   });
 
-  it('is backed up, and the backup begins a cluster of one', async () => {
+  it('creates a backup that starts as a single-member cluster', async () => {
     const folder = temporaryFolder();
     const [dataDir, copy] = [join(folder, 'real'), join(folder, 'copy')];
     const before = layFixture(dataDir);
@@ -189,7 +189,7 @@ describe('the data of a real etcd 3.4', () => {
   });
 });
 
-it('a backup is not made in a folder that another process holds', async () => {
+it('does not back up into a directory that another process holds', async () => {
   const folder = temporaryFolder();
   const [dataDir, copy] = [join(folder, 'real'), join(folder, 'copy')];
   layFixture(dataDir);
@@ -203,8 +203,8 @@ it('a backup is not made in a folder that another process holds', async () => {
   expect(existsSync(join(copy, 'member'))).toBe(false);
 });
 
-describe('a member of several', () => {
-  it('is refused with the commands to go over, and begins a cluster when that is asked for', async () => {
+describe('importing one member of a multi-member cluster', () => {
+  it('is rejected with migration instructions, and succeeds with --force-new-cluster', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     layMember(dataDir, 3);
 
@@ -228,8 +228,8 @@ describe('a member of several', () => {
   });
 });
 
-describe('a place', () => {
-  it('that cannot be written is named, with another way', async () => {
+describe('the import target directory', () => {
+  it('is reported with an alternative if it cannot be written', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     layMember(dataDir, 1);
     writeFileSync(`${dataDir}.corral`, 'a file');
@@ -242,7 +242,7 @@ describe('a place', () => {
     });
   });
 
-  it('on another file system is not taken silently', async ({ skip }) => {
+  it('is rejected if it would be on another file system', async ({ skip }) => {
     const folder = temporaryFolder();
     const elsewhere = existsSync('/dev/shm') ? '/dev/shm' : folder;
     const isOther = statSync(elsewhere).dev !== statSync(folder).dev;

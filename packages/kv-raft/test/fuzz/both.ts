@@ -57,7 +57,7 @@ export class Connection implements Disposable {
         timeout: answerMs,
       });
       request.on('response', resolve);
-      request.on('timeout', () => request.destroy(new Error(`no answer in ${answerMs} ms`)));
+      request.on('timeout', () => request.destroy(new Error(`no response within ${answerMs} ms`)));
       request.on('error', reject);
       request.end(body);
     });

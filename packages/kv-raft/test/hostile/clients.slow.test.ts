@@ -54,56 +54,64 @@ async function writeEverywhere(count: number): Promise<void> {
   }
 }
 
-describe('others are served, and the leader stays, beside', () => {
-  it('requests that come byte by byte', { timeout: 120_000 }, async () => {
-    const leaders = await figures('etcd_server_leader_changes_seen_total');
-    const slow = await dialMany(clients, 'GET /v2/keys HTTP/1.1\r\nX: ');
+describe('a cluster under hostile clients', () => {
+  it(
+    'keeps serving and keeps its leader while requests arrive byte by byte',
+    { timeout: 120_000 },
+    async () => {
+      const leaders = await figures('etcd_server_leader_changes_seen_total');
+      const slow = await dialMany(clients, 'GET /v2/keys HTTP/1.1\r\nX: ');
 
-    for (let round = 0; round < 5; round += 1) {
-      for (const socket of slow) socket.write('x');
+      for (let round = 0; round < 5; round += 1) {
+        for (const socket of slow) socket.write('x');
+        await writeEverywhere(5);
+      }
+
+      expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
+    },
+  );
+
+  it(
+    'keeps serving with bounded memory despite many watchers and stalled readers',
+    { timeout: 240_000 },
+    async () => {
+      const leaders = await figures('etcd_server_leader_changes_seen_total');
+      const before = await figures('process_resident_memory_bytes');
+      const stoppedCount = 30;
+      const stream = 'GET /v2/keys/big?wait=true&stream=true HTTP/1.1\r\nHost: a\r\n\r\n';
+      const stopped = await dialMany(stoppedCount, stream);
+      for (const socket of stopped) socket.pause();
+      const watch = 'GET /v2/keys/seen?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
+      const watchers = await dialMany(clients, watch);
+      let told = 0;
+      for (const socket of watchers) {
+        let text = '';
+        socket.on('data', (chunk: Buffer) => {
+          const had = text.includes('"value":"now"');
+          text += chunk.toString('latin1');
+          if (!had && text.includes('"value":"now"')) told += 1;
+        });
+      }
+      const countOf = async (): Promise<number> =>
+        (await figures('etcd_store_watchers')).reduce((sum, count) => sum + count, 0);
+      const isThere = async (count: number): Promise<true | undefined> =>
+        (await countOf()) === count ? true : undefined;
+      const wait = { timeoutMs: 60_000, clock: systemClock };
+      await poll(() => isThere(clients + stoppedCount), { ...wait, what: 'all watchers' });
+
+      await form(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
+      await poll(() => (told === clients ? true : undefined), { ...wait, what: 'the event' });
+      const large = `value=${'x'.repeat(1024 * 1024)}`;
+      for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', large);
+      // Clients that do not read are disconnected, and can resume by index.
+      await poll(() => isThere(0), { ...wait, what: 'the stalled readers to be disconnected' });
       await writeEverywhere(5);
-    }
 
-    expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
-  });
-
-  it('watchers, and readers that stop reading', { timeout: 240_000 }, async () => {
-    const leaders = await figures('etcd_server_leader_changes_seen_total');
-    const before = await figures('process_resident_memory_bytes');
-    const stoppedCount = 30;
-    const stream = 'GET /v2/keys/big?wait=true&stream=true HTTP/1.1\r\nHost: a\r\n\r\n';
-    const stopped = await dialMany(stoppedCount, stream);
-    for (const socket of stopped) socket.pause();
-    const watch = 'GET /v2/keys/seen?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
-    const watchers = await dialMany(clients, watch);
-    let told = 0;
-    for (const socket of watchers) {
-      let text = '';
-      socket.on('data', (chunk: Buffer) => {
-        const had = text.includes('"value":"now"');
-        text += chunk.toString('latin1');
-        if (!had && text.includes('"value":"now"')) told += 1;
-      });
-    }
-    const countOf = async (): Promise<number> =>
-      (await figures('etcd_store_watchers')).reduce((sum, count) => sum + count, 0);
-    const isThere = async (count: number): Promise<true | undefined> =>
-      (await countOf()) === count ? true : undefined;
-    const wait = { timeoutMs: 60_000, clock: systemClock };
-    await poll(() => isThere(clients + stoppedCount), { ...wait, what: 'all watchers' });
-
-    await form(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
-    await poll(() => (told === clients ? true : undefined), { ...wait, what: 'the event' });
-    const large = `value=${'x'.repeat(1024 * 1024)}`;
-    for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', large);
-    // Clients that do not read are disconnected, and can resume by index.
-    await poll(() => isThere(0), { ...wait, what: 'the end of those who do not read' });
-    await writeEverywhere(5);
-
-    const after = await figures('process_resident_memory_bytes');
-    const grown = Math.max(...after.map((bytes, i) => bytes - (before[i] ?? 0)));
-    console.log(`hostile clients: memory grew by ${Math.round(grown / 2 ** 20)} MiB a member`);
-    expect(grown).toBeLessThan(300 * 2 ** 20 + (clients / plan.length) * 40_000);
-    expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
-  });
+      const after = await figures('process_resident_memory_bytes');
+      const grown = Math.max(...after.map((bytes, i) => bytes - (before[i] ?? 0)));
+      console.log(`hostile clients: memory grew by ${Math.round(grown / 2 ** 20)} MiB per member`);
+      expect(grown).toBeLessThan(300 * 2 ** 20 + (clients / plan.length) * 40_000);
+      expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
+    },
+  );
 });

@@ -38,8 +38,8 @@ function login(password: string, localAddress: string, agent?: Agent): Promise<n
   });
 }
 
-describe('who knows the password gets in', () => {
-  it('beside a flood of guesses from another address', async () => {
+describe('a login with the right password', () => {
+  it('succeeds during a flood of guesses from another address', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 100 });
     let isOver = false;
     let guesses = 0;
@@ -64,7 +64,7 @@ describe('who knows the password gets in', () => {
     expect(status).toBe(200);
   });
 
-  it('after a connection that sent logins without end', async () => {
+  it('succeeds after a connection has pipelined too many guesses', async () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     socket.on('error', () => undefined);
     const closed = once(socket, 'close');

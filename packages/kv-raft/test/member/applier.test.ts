@@ -38,8 +38,8 @@ function change(index: number, kind: MembershipChange['kind'], node: string): En
   return { index, term: 1, kind: 'membership', data, change: { kind, node, context } };
 }
 
-describe('the replicated state', () => {
-  it('applies entries in order, a copy of a command not at all', () => {
+describe('Applier', () => {
+  it('applies entries in order and skips duplicate commands', () => {
     const { applier, told } = make();
 
     applier.apply(setEntry(1, 'a', 'first', { sequence: 1 }));
@@ -52,7 +52,7 @@ describe('the replicated state', () => {
     expect(applier.appliedIndex).toBe(3);
   });
 
-  it('is replaced by a snapshot at once, though that takes many turns', () => {
+  it('restores a snapshot atomically, even over many steps', () => {
     const ahead = make().applier;
     const behind = make().applier;
     for (let i = 1; i <= 2_000; i += 1) ahead.apply(setEntry(i, `k${i}`, 'x'.repeat(1_000)));
@@ -67,7 +67,7 @@ describe('the replicated state', () => {
     expect(behind.store.hash()).toBe(ahead.store.hash());
   });
 
-  it('lets many nodes expire in parts, before anything else is applied', () => {
+  it('expires many nodes in steps and stays busy until it is done', () => {
     const { applier, told } = make();
     const count = 2_500;
     for (let i = 1; i <= count; i += 1) applier.apply(setEntry(i, `k${i}`, 'x', { expiration: 5 }));
@@ -92,7 +92,7 @@ describe('the replicated state', () => {
     ]);
   });
 
-  it('clears up behind a large removal when others have had their turn', () => {
+  it('defers the cleanup after a large deletion', () => {
     const deferred: (() => void)[] = [];
     const applier = new Applier(nobody, { defer: (run) => deferred.push(run) });
     const count = 2_500;
@@ -112,7 +112,7 @@ describe('the replicated state', () => {
     expect(left).toEqual([500, 0]);
   });
 
-  it('refuses a hole in the log', () => {
+  it('rejects a gap in the log', () => {
     const { applier } = make();
     applier.apply(setEntry(1, 'a', 'x'));
 
@@ -122,7 +122,7 @@ describe('the replicated state', () => {
     expect(skipping).toThrow(expect.objectContaining({ code: 'E_SNAPSHOT_CONTENT' }));
   });
 
-  it('answers a barrier without touching the store', () => {
+  it('completes a barrier without modifying the store', () => {
     const { applier, told } = make();
     const data = encodeRequest({ session: 7, sequence: 4, low: 1 }, { kind: 'barrier' });
 
@@ -132,7 +132,7 @@ describe('the replicated state', () => {
     expect(applier.store.stats().setsSuccess).toBe(0);
   });
 
-  it('knows from the log whether clients have to name themselves', () => {
+  it('enables and disables authentication from log entries', () => {
     const { applier } = make();
     const before = applier.auth.enabled;
     const [one, two] = ['true', 'false'].map((value, i) => {
@@ -145,7 +145,7 @@ describe('the replicated state', () => {
     expect([before, one, two]).toEqual([false, true, false]);
   });
 
-  it('keeps members where etcd keeps them, also those that were removed', () => {
+  it('tracks current and removed members', () => {
     const { applier, told } = make();
 
     applier.apply(change(1, 'add', 'a1'));
@@ -159,7 +159,7 @@ describe('the replicated state', () => {
     expect(told).toEqual(['add a1', 'add b2', 'remove b2']);
   });
 
-  it('counts no member that publishes its name after it was removed', () => {
+  it('ignores a member that publishes its name after its removal', () => {
     const { applier } = make();
     applier.apply(change(1, 'add', 'a1'));
     applier.apply(change(2, 'add', 'b2'));
@@ -179,7 +179,7 @@ describe('the replicated state', () => {
     expect(applier.members.get('b2')).toBeUndefined();
   });
 
-  it('is the same after a snapshot: keys, members, and which commands it has seen', () => {
+  it('restores keys, members and sessions from a snapshot', () => {
     const { applier } = make();
     applier.apply(change(1, 'add', 'a1'));
     for (let i = 2; i <= 40; i += 1) applier.apply(setEntry(i, `key-${i % 7}`, `value ${i}`));
@@ -195,7 +195,7 @@ describe('the replicated state', () => {
     expect(other.told).toEqual(['cluster data']);
   });
 
-  it('does not take a snapshot of another index, or one without a readable head', () => {
+  it('rejects a snapshot with the wrong index or an unreadable header', () => {
     const { applier } = make();
     applier.apply(setEntry(1, 'a', 'x'));
     const chunks = snapshotOf(applier);
@@ -215,8 +215,8 @@ function v3Entry(index: number, command: V3Command, term = 1): Entry {
   return { index, term, kind: 'command', data, change: undefined };
 }
 
-describe('the state of both APIs', () => {
-  it('has a part of v3 in its snapshots from the first command on, and gives it back', () => {
+describe('Applier with a v3 state machine', () => {
+  it('includes v3 data in snapshots after the first v3 command, and restores it', () => {
     const { applier, told } = make(new Counter());
     applier.apply(setEntry(1, 'a', 'x'));
     const before = { meta: applier.snapshotMeta, chunks: snapshotOf(applier), has: applier.hasV3 };
@@ -239,7 +239,7 @@ describe('the state of both APIs', () => {
     expect(() => make().applier.restore(before.meta, before.chunks)).not.toThrow();
   });
 
-  it('takes the commands that it can apply', () => {
+  it('accepts only commands that it can apply', () => {
     const { applier } = make(new Counter());
     const old = make().applier;
     const unknown = v3Entry(1, { type: 3, bytes: new Uint8Array(1) }).data;
@@ -254,7 +254,7 @@ describe('the state of both APIs', () => {
     expect(() => old.apply(v3Entry(1, add(1)))).toThrow('entry 1 contains v3 data');
   });
 
-  it('takes a long command in parts; nothing else is applied, and nobody told, until it has ended', () => {
+  it('runs a long command in steps, and applies and reports nothing until it finishes', () => {
     const { applier, told } = make(new Counter());
     applier.apply(v3Entry(1, addSlowly(3)));
     const states: unknown[] = [];
@@ -269,7 +269,7 @@ describe('the state of both APIs', () => {
     expect([applier.appliedIndex, told]).toEqual([1, ['1 3']]);
   });
 
-  it('gives up a long command when a snapshot takes its place', () => {
+  it('cancels a long command when a snapshot is restored', () => {
     const ahead = make(new Counter()).applier;
     ahead.apply(setEntry(1, 'a', 'x'));
     const ended: string[] = [];
@@ -294,7 +294,7 @@ describe('the state of both APIs', () => {
     expect(told).toEqual(['cluster data']);
   });
 
-  it('is restored with the pauses that the machine of v3 makes', () => {
+  it('yields whenever the v3 state machine yields during a restore', () => {
     const ahead = make(new Counter()).applier;
     ahead.apply(v3Entry(1, add(5)));
     const counter = new Counter();
@@ -313,8 +313,8 @@ describe('the state of both APIs', () => {
   });
 });
 
-describe('what a snapshot says of the log', () => {
-  it('is who votes, who learns, and what was applied last', () => {
+describe('Applier snapshot metadata', () => {
+  it('records the voters, the learners and the last applied entry', () => {
     const { applier } = make();
     const kinds = [
       ['add', 'a1'],
@@ -340,7 +340,7 @@ describe('what a snapshot says of the log', () => {
     expect(applier.snapshotMeta).toEqual(alone);
   });
 
-  it('has which requests were seen, and where', () => {
+  it('records the applied requests of each session and its last index', () => {
     const { applier } = make();
     for (const sequence of [2, 1]) {
       applier.apply(setEntry(applier.appliedIndex + 1, 'a', 'x', { sequence }));
@@ -351,7 +351,7 @@ describe('what a snapshot says of the log', () => {
     expect(head).toMatchObject({ index: 2, sessions: [[7, 1, 2, [1, 2]]] });
   });
 
-  it('counts the bytes of all that was applied, and the empty entry of a leader', () => {
+  it("counts the applied bytes, and advances past a leader's empty entry", () => {
     const { applier, told } = make();
     const empty = { ...change(3, 'add', 'a1'), kind: 'empty', change: undefined } as const;
     const entries = [setEntry(1, 'a', 'x'), setEntry(2, 'b', 'xyz'), empty];

@@ -28,7 +28,7 @@ const wanted = (kind: ChangeKind, id: string, url = `http://${id}:2380`): Wanted
 
 type Row = readonly [string, ChangeKind, string, string | undefined];
 
-describe('a change', () => {
+describe('membership change validation', () => {
   it.each<readonly [ChangeKind, string, string, string | undefined]>([
     ['add', 'd4', 'http://d4', undefined],
     ['add', 'e9', 'http://d4', 'removed'],
@@ -45,13 +45,13 @@ describe('a change', () => {
     ['update', 'a1', 'http://a1', undefined],
     ['addLearner', 'd4', 'http://d4', undefined],
     ['promote', 'a1', 'http://a1', 'votes-already'],
-  ])('to %s %s with %s is refused as: %s', (kind, id, url, why) => {
+  ])('checks %s of %s with URL %s (rejection: %s)', (kind, id, url, why) => {
     const refusal = whyNot(wanted(kind, id, url), members('a1 b2'));
 
     expect(refusal?.kind === 'learner' ? refusal.problem : refusal?.kind).toBe(why);
   });
 
-  it('may add one learner, which may be promoted, and voters beside it', () => {
+  it('rejects a second learner, but allows promoting or updating the first and adding a voter', () => {
     const one = members('a1 ~l4');
     const why = (kind: ChangeKind, id: string) => whyNot(wanted(kind, id), one);
 
@@ -70,7 +70,7 @@ describe('a change', () => {
     ['~l4', undefined, 'promote', false],
     ['~l4', 0, 'remove', true],
   ] as const)(
-    'of learner %s that holds %s of 100 entries may %s it: %s',
+    'checks learner %s with %s of 100 entries for %s (allowed: %s)',
     (who, match, kind, may) => {
       const of = { next: 0, state: 'replicate', inflight: 0, recentlyActive: true } as const;
       const progress = new Map(match === undefined ? [] : [['l4', { match, ...of }]]);
@@ -83,7 +83,7 @@ describe('a change', () => {
   );
 });
 
-describe('enough members must have started', () => {
+describe('the check for enough started members', () => {
   it.each<Row>([
     ['a1', 'add', 'd4', undefined],
     ['a1?', 'add', 'd4', '0 started, 2 needed after the addition'],
@@ -103,7 +103,7 @@ describe('enough members must have started', () => {
     ['a1? b2? ~l4', 'remove', 'l4', undefined],
     ['a1? b2?', 'update', 'a1', undefined],
     ['a1? b2?', 'addLearner', 'l4', undefined],
-  ])('of %s to %s %s, or else: %s', (all, kind, id, why) => {
+  ])('checks cluster [%s] for %s of %s (rejection: %s)', (all, kind, id, why) => {
     const reason = `re-configuration failed due to not enough started members: ${why}`;
 
     expect(whyUnsafe(wanted(kind, id), members(all))).toEqual(
@@ -112,7 +112,7 @@ describe('enough members must have started', () => {
   });
 });
 
-describe('enough members must be connected for five seconds', () => {
+describe('the check for enough members connected for five seconds', () => {
   // a1 receives the request. The last column is the uptime of each connected peer, in ms.
   it.each<readonly [...Row, Readonly<Record<string, number>>]>([
     ['a1', 'add', 'd4', undefined, {}],
@@ -173,7 +173,7 @@ describe('enough members must be connected for five seconds', () => {
     ['a1 b2 ~l4', 'remove', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2 ~l4', 'promote', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2', 'update', 'b2', undefined, { b2: 1 }],
-  ])('of %s to %s %s, or else: %s', (all, kind, id, why, heldMs) => {
+  ])('checks cluster [%s] for %s of %s (rejection: %s)', (all, kind, id, why, heldMs) => {
     const refusal = whyUnhealthy(wanted(kind, id), members(all), 'a1', (one) => heldMs[one]);
 
     expect(refusal).toEqual(

@@ -46,8 +46,8 @@ class Reader {
   }
 }
 
-describe('reads', () => {
-  it('share a question, and those behind it the next one', async () => {
+describe('EtcdReads', () => {
+  it('shares one request among concurrent reads, and the next among later reads', async () => {
     const reader = new Reader();
     reader.reads.flush();
     reader.read('a', 'b');
@@ -66,7 +66,7 @@ describe('reads', () => {
     expect([await reader.told(), reader.asked]).toEqual([[], [1, 2]]);
   });
 
-  it('wait until this member has applied the first answer, whatever happens to the leader', async () => {
+  it('waits for the first confirmed index to be applied, despite a leader change or timeout', async () => {
     const reader = new Reader();
     reader.read('a');
     reader.reads.confirm(1, 7);
@@ -85,7 +85,7 @@ describe('reads', () => {
     expect(await reader.told()).toEqual(['a ok']);
   });
 
-  it('ask again every half second until the time of their question is over', async () => {
+  it('retries every 500 ms until the request times out', async () => {
     const reader = new Reader();
     reader.reads.expire();
     await reader.clock.advance(3);
@@ -105,7 +105,7 @@ describe('reads', () => {
     expect(reader.counted).toEqual(['0', '1']);
   });
 
-  it('fail with another leader: the first of them, then all that shared the next question', async () => {
+  it('fails only the first read on a leader change, then all reads that shared the next request', async () => {
     const reader = new Reader();
     reader.reads.leaderChanged();
     reader.read('a', 'b');
@@ -126,7 +126,7 @@ describe('reads', () => {
     expect(reader.counted).toEqual(['2', '1']);
   });
 
-  it('all end when the server does, and nothing is asked any more', async () => {
+  it('fails all reads on shutdown and sends no further requests', async () => {
     const reader = new Reader();
     reader.reads.failAll('E_RAFT_STOPPED');
     reader.read('a');

@@ -24,8 +24,8 @@ async function settled(promise: Promise<unknown>): Promise<boolean> {
   return done;
 }
 
-describe('a write', () => {
-  it('is acknowledged only when a majority has it on disk', async () => {
+describe('writes', () => {
+  it('acknowledges a write only once a majority has it on disk', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [first, second] = await three.followers();
@@ -34,18 +34,18 @@ describe('a write', () => {
 
     const asked = three.write(leader, 'key');
     await turns();
-    expect(await settled(asked), 'on no disk').toBe(false);
+    expect(await settled(asked), 'saved by no member').toBe(false);
     leader.storage.release();
-    expect(await settled(asked), 'on the leader alone').toBe(false);
+    expect(await settled(asked), 'saved by the leader only').toBe(false);
     first.storage.release();
     await turns();
 
-    expect(await settled(asked), 'on two of three').toBe(true);
+    expect(await settled(asked), 'saved by two of three members').toBe(true);
     expect(await asked).toMatchObject({ ok: true });
     second.storage.release();
   });
 
-  it('counts the followers’ disks while the leader’s own is slow', async () => {
+  it('commits on the followers’ disks while the leader’s disk is blocked', async () => {
     const three = cluster();
     const leader = await three.leader();
     await three.outcome(three.write(leader, 'warm-up'));
@@ -56,14 +56,16 @@ describe('a write', () => {
     const [follower] = await three.followers();
 
     expect(three.value(follower, 'key'), 'two followers are a majority').toBe('x');
-    expect(await settled(asked), 'it answers what it has applied itself').toBe(false);
+    expect(await settled(asked), 'the leader responds only after applying the write locally').toBe(
+      false,
+    );
     const next = three.write(follower, 'next');
     expect(await three.outcome(next), 'through a follower').toMatchObject({ ok: true });
     leader.storage.release();
     expect(await three.outcome(asked)).toMatchObject({ ok: true });
   });
 
-  it('survives when its leader dies at once, on every other member', async () => {
+  it('keeps an acknowledged write when the leader dies right afterward', async () => {
     const three = cluster();
     const leader = await three.leader();
     await three.outcome(three.write(leader, 'key', 'kept'));
@@ -75,7 +77,7 @@ describe('a write', () => {
     expect(three.value(next, 'key')).toBe('kept');
   });
 
-  it('shares its sync with all others that came in the same turn', async () => {
+  it('saves all writes of one event-loop iteration in one batch', async () => {
     const one = cluster(['a1']);
     const leader = await one.leader();
     await one.outcome(one.write(leader, 'warm-up'));
@@ -89,7 +91,7 @@ describe('a write', () => {
     expect(batches[0]?.runs.flat()).toHaveLength(50);
   });
 
-  it('goes through any member', async () => {
+  it('accepts a write on a follower', async () => {
     const three = cluster();
     const [follower] = await three.followers();
 
@@ -99,7 +101,7 @@ describe('a write', () => {
     expect(three.value(follower, 'key')).toBe('through a follower');
   });
 
-  it('that was handed over twice is applied once', async () => {
+  it('applies a write only once if it was forwarded twice', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -122,14 +124,14 @@ describe('a write', () => {
     follower.server.onPeerUp(leader.id);
 
     expect(await three.outcome(asked)).toMatchObject({ ok: true });
-    await three.outcome(three.write(leader, 'behind it'));
+    await three.outcome(three.write(leader, 'later'));
     const { raft, store } = leader.server.backend;
     const queue = store.get('/1/queue', { recursive: true, sorted: true });
     expect(queue.ok && queue.event.node.nodes).toHaveLength(1);
     expect(raft.appliedIndex).toBeGreaterThan(0);
   });
 
-  it('waits for a leader, and is refused when none comes in time', async () => {
+  it('fails a write if no leader is elected before the timeout', async () => {
     const three = cluster();
     const leader = await three.leader();
     const others = await three.followers();
@@ -146,7 +148,7 @@ describe('a write', () => {
     expect(three.clock.now() - before).toBeLessThan(7_500);
   });
 
-  it('that waits for a leader goes on as soon as there is one', async () => {
+  it('completes a waiting write once a leader is elected', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [survivor] = await three.followers();
@@ -158,7 +160,7 @@ describe('a write', () => {
     expect(three.value(survivor, 'key')).toBe('held');
   });
 
-  it('without an answer is told as a time-out, never as success', async () => {
+  it('fails a write that no majority has saved', async () => {
     const three = cluster();
     const leader = await three.leader();
     for (const member of three.members.values()) {
@@ -171,7 +173,7 @@ describe('a write', () => {
     expect(three.value(leader, 'key')).toBeUndefined();
   });
 
-  it('is refused with its own error while the disk is full, and taken again after', async () => {
+  it('rejects writes with E_DISK_FULL until there is free space again', async () => {
     const one = cluster(['a1']);
     const leader = await one.leader();
     await one.outcome(one.write(leader, 'before', 'kept'));
@@ -190,7 +192,7 @@ describe('a write', () => {
 });
 
 describe('a new cluster', () => {
-  it('has a leader within a tick of the loss of the member that was to go first', async () => {
+  it('elects a leader within one tick of losing the member that would have campaigned first', async () => {
     const three = cluster();
     three.network.drops = (_message, from) => from === 'a1';
     await turns();
@@ -203,7 +205,7 @@ describe('a new cluster', () => {
     expect(leads(three.member('c3'))).toBe('b2');
   });
 
-  it('of one member is led before the first tick, also after a restart', async () => {
+  it('with one member has a leader before the first tick, also after a restart', async () => {
     const one = cluster(['a1']);
     await turns();
     expect(leads(one.member('a1'))).toBe('a1');
@@ -215,7 +217,7 @@ describe('a new cluster', () => {
   });
 });
 
-it('a leader whose process has ended is replaced before the next tick', async () => {
+it('replaces a leader whose process has exited before the next tick', async () => {
   const three = cluster();
   const leader = await three.leader();
   const [first, second] = await three.followers();
@@ -228,7 +230,7 @@ it('a leader whose process has ended is replaced before the next tick', async ()
   expect([first.id, second.id]).toContain(leads(first));
 });
 
-it('a member tells how its connections are, and counts nothing as late while all are well', async () => {
+it('reports the state of peer links, and counts no late heartbeats in a healthy cluster', async () => {
   const metrics = new MemberMetrics();
   const three = cluster(undefined, { metrics });
   const leader = await three.leader();
@@ -246,14 +248,14 @@ it('a member tells how its connections are, and counts nothing as late while all
 });
 
 describe('a full disk', () => {
-  it('makes its member hand over also when that came to lead only afterwards', async () => {
+  it('triggers a leadership transfer even if the member was elected after it filled up', async () => {
     const three = cluster();
     const first = await three.leader();
     for (const { storage } of await three.followers()) storage.reportSpace('full');
     const kept = await three.kill(first.id);
     const full = await three.leader();
     const back = three.start(first.id, kept);
-    expect(await three.leader(), 'while its disk takes what comes').toBe(full);
+    expect(await three.leader(), 'stays leader while its saves complete').toBe(full);
     full.storage.hold();
 
     const written = await three.outcome(three.write(back, 'key'));
@@ -263,7 +265,7 @@ describe('a full disk', () => {
     full.storage.release();
   });
 
-  it('hands over to one that is up to date, though another has been connected for longer', async () => {
+  it('transfers leadership to the most up-to-date peer, not the longest-connected one', async () => {
     const three = cluster(undefined, { failover: 'etcd' });
     const leader = await three.leader();
     const [first, other] = await three.followers();
@@ -282,8 +284,8 @@ describe('a full disk', () => {
   });
 });
 
-describe('a disk that fails', () => {
-  it('ends the member, which refuses whoever asks it, and the others go on', async () => {
+describe('a disk failure', () => {
+  it('stops the member and fails its requests, while the other members continue', async () => {
     const three = cluster();
     const leader = await three.leader();
     await three.outcome(three.write(leader, 'before', 'kept'));
@@ -308,7 +310,7 @@ describe('a disk that fails', () => {
 });
 
 describe('a linearizable read', () => {
-  it('sees, through a follower, what was acknowledged before it began', async () => {
+  it('on a follower sees every write that was acknowledged before it started', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -325,7 +327,7 @@ describe('a linearizable read', () => {
     expect(three.value(follower, 'key')).toBe('second');
   });
 
-  it('is not answered by a leader that is cut off', async () => {
+  it('fails on a partitioned leader', async () => {
     const three = cluster();
     const leader = await three.leader();
     await three.outcome(three.write(leader, 'key', 'old'));
@@ -338,7 +340,7 @@ describe('a linearizable read', () => {
     expect(await three.outcome(read)).toEqual({ ok: false, failure: 'E_RAFT_NO_LEADER' });
   });
 
-  it('is not answered by what a leader says to a former life of the member', async () => {
+  it("ignores a ReadIndex response that was meant for the member's previous process", async () => {
     const three = cluster();
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -349,7 +351,7 @@ describe('a linearizable read', () => {
       return true;
     };
     void follower.server.backend.readBarrier();
-    const answer = await three.until('an answer', () => late);
+    const answer = await three.until('a ReadIndex response', () => late);
     const storage = await three.kill(follower.id);
     await three.outcome(three.write(leader, 'key', 'new'));
 
@@ -367,7 +369,7 @@ describe('a linearizable read', () => {
     expect(three.value(again, 'key')).toBe('new');
   });
 
-  it('writes nothing', async () => {
+  it('does not append to the log', async () => {
     const one = cluster(['a1']);
     const leader = await one.leader();
     await one.outcome(one.write(leader, 'key'));
@@ -378,7 +380,7 @@ describe('a linearizable read', () => {
     expect(leader.server.backend.raft.commitIndex).toBe(before);
   });
 
-  it('is an entry of the log when it is asked to be', async () => {
+  it('appends a log entry if quorumRead is "log"', async () => {
     const one = cluster(['a1'], { quorumRead: 'log' });
     const leader = await one.leader();
     await one.outcome(one.write(leader, 'key'));
@@ -391,7 +393,7 @@ describe('a linearizable read', () => {
 });
 
 describe('snapshots', () => {
-  it('are taken after enough entries, and a restart begins from one', async () => {
+  it('are taken after snapshotCount entries, and used on restart', async () => {
     const one = cluster(['a1'], { snapshotCount: 20 });
     const leader = await one.leader();
     for (let i = 0; i < 50; i += 1) await one.outcome(one.write(leader, 'key', `value ${i}`));
@@ -408,7 +410,7 @@ describe('snapshots', () => {
     expect(one.value(again, 'key')).toBe('value 49');
   });
 
-  it('hold the state of their index, whatever is applied while they begin', async () => {
+  it('contain the state at their index, even if entries are applied while they start', async () => {
     const one = cluster(['a1'], { snapshotCount: 20 });
     const { storage, server } = await one.leader();
     let goOn: (() => void) | undefined;
@@ -429,7 +431,7 @@ describe('snapshots', () => {
     expect(restored.store.hash()).toBe(state);
   });
 
-  it('are taken after enough bytes, too, and few large entries stay behind', async () => {
+  it('are also taken after enough bytes, and the log then retains only a few large entries', async () => {
     const one = cluster(['a1']);
     const leader = await one.leader();
     const value = 'x'.repeat(1024 * 1024);
@@ -442,7 +444,7 @@ describe('snapshots', () => {
     expect(entries - (leader.server.backend.raft.commitIndex - meta.index)).toBe(31);
   });
 
-  it('bring a member up to date for which the log does not reach back', async () => {
+  it('catch up a member whose missing entries have been compacted', async () => {
     const three = cluster(['a1', 'b2', 'c3'], { snapshotCount: 5_100 });
     const leader = await three.leader();
     const [away] = await three.followers();
@@ -463,7 +465,7 @@ describe('snapshots', () => {
     expect(await three.outcome(three.write(back, 'after'))).toMatchObject({ ok: true });
   });
 
-  it('of which a second one comes while the first is being restored, leave no hole and repeat nothing', async () => {
+  it('neither skip nor repeat entries if a second one arrives during a restore', async () => {
     const three = new TestCluster([]);
     const storage = new MemoryStorage(identity, [], hard(0));
     const member = three.start('a1', storage);
@@ -508,7 +510,7 @@ describe('snapshots', () => {
     expect(three.value(member, 'key')).toBe('value 21');
   });
 
-  it('for which there is no space are left out, and the member goes on', async () => {
+  it('are skipped while the disk is full, without stopping the member', async () => {
     const one = cluster(['a1'], { snapshotCount: 20 });
     const leader = await one.leader();
     let attempts = 0;
@@ -525,7 +527,7 @@ describe('snapshots', () => {
     await one.until('a snapshot', () => leader.storage.committed[0]);
   });
 
-  it('that fail otherwise end the member', async () => {
+  it('stop the member on any other disk error', async () => {
     const one = cluster(['a1'], { snapshotCount: 20 });
     const leader = await one.leader();
     leader.storage.beforeSnapshot = () => {
@@ -533,14 +535,14 @@ describe('snapshots', () => {
     };
 
     for (let i = 0; i < 25; i += 1) void one.write(leader, 'key');
-    await one.until('the end', () => leader.fatal[0]);
+    await one.until('a fatal error', () => leader.fatal[0]);
 
     expect(leader.fatal.map(String)).toEqual(['Error: EIO: i/o error, open']);
   });
 });
 
-describe('the end', () => {
-  it('hands leadership over before it comes', async () => {
+describe('shutdown', () => {
+  it('transfers leadership first', async () => {
     const three = cluster();
     const leader = await three.leader();
     await three.outcome(three.write(leader, 'key'));
@@ -552,7 +554,7 @@ describe('the end', () => {
     expect(next).toBeDefined();
   });
 
-  it('does not wait for a successor where there is none', async () => {
+  it('does not wait for a successor in a single-member cluster', async () => {
     const one = cluster(['a1']);
     const leader = await one.leader();
     const before = one.clock.now();
@@ -562,7 +564,7 @@ describe('the end', () => {
     expect(one.clock.now()).toBe(before);
   });
 
-  it('fails what is open, and leaves no timer behind', async () => {
+  it('fails pending requests and cancels all timers', async () => {
     const three = cluster();
     const leader = await three.leader();
     for (const { storage } of three.members.values()) storage.hold();
@@ -577,27 +579,29 @@ describe('the end', () => {
   });
 });
 
-describe('a member that was killed and is back', () => {
-  it('shows nothing older than it has shown: it waits for what a leader says of its last entries', async () => {
+describe('a member that restarts after a crash', () => {
+  it('is not caught up until a leader confirms its last entries', async () => {
     const three = cluster();
     const before = await three.leader();
     await namesPublished(three, before);
-    await three.outcome(three.write(before, 'told'));
+    await three.outcome(three.write(before, 'acknowledged'));
     const storage = await three.kill(before.id);
 
     const again = three.start(before.id, storage);
-    const atOnce = [again.server.backend.caughtUp, three.value(again, 'told')];
-    await three.until('the rest', () => (again.server.backend.caughtUp ? true : undefined));
+    const atOnce = [again.server.backend.caughtUp, three.value(again, 'acknowledged')];
+    await three.until('the member to catch up', () =>
+      again.server.backend.caughtUp ? true : undefined,
+    );
 
     expect(atOnce).toEqual([false, undefined]);
-    expect(three.value(again, 'told')).toBe('x');
+    expect(three.value(again, 'acknowledged')).toBe('x');
   });
 
-  it('waits an election time-out at the most', async () => {
+  it('waits at most one election timeout to catch up', async () => {
     const three = cluster();
     const before = await three.leader();
     await namesPublished(three, before);
-    await three.outcome(three.write(before, 'told'));
+    await three.outcome(three.write(before, 'acknowledged'));
     for (const { id } of await three.followers()) await three.kill(id);
 
     const again = three.start(before.id, await three.kill(before.id));

@@ -38,8 +38,8 @@ async function timed<T>(all: TestCluster, promise: Promise<T>): Promise<readonly
   return [await all.outcome(promise), all.clock.now() - from];
 }
 
-describe('a write', () => {
-  it('that the lost leader has, or was to get, is lost: only the next leader names the reason', async () => {
+describe('a write in etcd failover mode', () => {
+  it('is lost with its leader, and only the new leader reports the leader failure', async () => {
     const { all, leader, followers } = await started();
     // The leader is still up, but receives no more proposals.
     all.network.drops = (message) => message.kind === 'propose';
@@ -47,7 +47,7 @@ describe('a write', () => {
     await turns();
     all.network.drops = () => false;
     await all.kill(leader.id);
-    asked.push(...followers.map((member) => all.write(member, `meant-${member.id}`)));
+    asked.push(...followers.map((member) => all.write(member, `queued-${member.id}`)));
 
     const next = await all.leader();
     const [outcomes, ms] = await timed(all, Promise.all(asked));
@@ -58,14 +58,14 @@ describe('a write', () => {
     expect(outcomes).toEqual([...causes, ...causes]);
     expect(ms).toBeGreaterThan(requestMs - 2 * electionMs - 500);
     for (const { id } of followers) {
-      expect([all.value(next, `sent-${id}`), all.value(next, `meant-${id}`)]).toEqual([
+      expect([all.value(next, `sent-${id}`), all.value(next, `queued-${id}`)]).toEqual([
         undefined,
         undefined,
       ]);
     }
   });
 
-  it('that the lost leader had sent on succeeds, however late', async () => {
+  it('succeeds if the lost leader had already replicated it', async () => {
     const { all, leader, followers } = await started();
     const [follower] = followers;
     all.network.drops = (message, from) => message.kind === 'appendReply' && from !== leader.id;
@@ -78,7 +78,7 @@ describe('a write', () => {
     expect(all.value(follower, 'key')).toBe('kept');
   });
 
-  it('that was on its way when no member reached another succeeds with the next leader', async () => {
+  it('succeeds under the next leader if it was in flight during a full partition', async () => {
     const { all, leader, followers } = await started();
     all.network.stall(all.members.keys());
     const asked = Promise.all(followers.map((member) => all.write(member, `sent-${member.id}`)));
@@ -91,7 +91,7 @@ describe('a write', () => {
     expect(await all.outcome(asked)).toMatchObject([{ ok: true }, { ok: true }]);
   });
 
-  it('that a leader behind a cut gets much later is written, though its client was told of a time-out', async () => {
+  it('is applied after its client timed out, if a partitioned leader receives it late', async () => {
     const { all, leader, followers } = await started();
     all.network.stall([leader.id]);
     const asked = Promise.all(followers.map((member) => all.write(member, `sent-${member.id}`)));
@@ -115,7 +115,7 @@ describe('a write', () => {
     );
   });
 
-  it('that comes without a leader waits for the next one', async () => {
+  it('waits for the next leader if it arrives while there is none', async () => {
     const { all, leader, followers } = await started();
     const [follower] = followers;
     all.network.drops = (message) => message.kind === 'voteRequest';
@@ -131,7 +131,7 @@ describe('a write', () => {
     expect(ms).toBeLessThan(3 * electionMs);
   });
 
-  it('that never finds a leader ends in the words of each API', async () => {
+  it("fails with each API's own error if no leader is elected", async () => {
     const { all, leader, followers } = await started();
     for (const { id } of followers) await all.kill(id);
     await all.until('no leader', () =>
@@ -146,7 +146,7 @@ describe('a write', () => {
     expect(ms).toBeGreaterThanOrEqual(requestMs - 100);
   });
 
-  it('is dropped while leadership is handed over', async () => {
+  it('is dropped during a leadership transfer', async () => {
     const { all, leader, followers } = await started();
     // Keep the transfer pending by hiding it from the target.
     all.network.drops = (message) => message.kind === 'timeoutNow';
@@ -163,7 +163,7 @@ describe('a write', () => {
     expect(ms).toBeGreaterThanOrEqual(requestMs - 100);
   });
 
-  it('tells of a connection that was lost meanwhile', async () => {
+  it('reports a connection loss that happened while it was pending', async () => {
     const { all, leader, followers } = await started();
     const [follower] = followers;
     all.network.drops = (message) => message.kind === 'propose';
@@ -178,8 +178,8 @@ describe('a write', () => {
   });
 });
 
-describe('a read', () => {
-  it('of the v3 API fails with the next leader if it came first, and those behind it succeed', async () => {
+describe('a read in etcd failover mode', () => {
+  it('fails on a leader change if it is the first v3 read, while those after it succeed', async () => {
     const { all, leader, followers } = await started();
     const [follower] = followers;
     await all.kill(leader.id);
@@ -198,7 +198,7 @@ describe('a read', () => {
     ]);
   });
 
-  it('of the v3 API waits for the first leader, since etcd serves nobody before', async () => {
+  it('waits for the first leader without failing, because etcd serves no clients before then', async () => {
     const all = cluster(undefined, { failover: 'etcd' });
     const [member] = [...all.members.values()];
 
@@ -207,7 +207,7 @@ describe('a read', () => {
     expect(await all.outcome(Promise.resolve(asked))).toEqual({ ok: true });
   });
 
-  it('of the v3 API is asked again when its question was lost', async () => {
+  it('is retried if its v3 ReadIndex request is lost', async () => {
     const { all, followers } = await started();
     const [follower] = followers;
     all.network.drops = (message) => message.kind === 'readIndex';
@@ -222,7 +222,7 @@ describe('a read', () => {
     expect(ms).toBeLessThan(700);
   });
 
-  it('of the v3 API ends after the time-out of its question, and those behind it wait anew', async () => {
+  it('times out with its v3 ReadIndex request, while a queued read gets a new timeout', async () => {
     const { all, leader } = await started();
     const { backend } = leader.server;
     all.network.isolate(leader.id);
@@ -239,7 +239,7 @@ describe('a read', () => {
     expect(await all.outcome(behind)).toEqual(failed('E_RAFT_LEADER_CHANGED'));
   });
 
-  it('with quorum of the v2 API is as lost as a write', async () => {
+  it('is lost like a write if it is a v2 quorum read', async () => {
     const { all, leader, followers } = await started();
     await all.kill(leader.id);
     const asked = followers.map((member) => member.server.backend.readBarrier());
@@ -256,12 +256,12 @@ describe('a read', () => {
   });
 });
 
-it('a connection lasts through five minutes of silence, or an election time-out where all hurry', () => {
+it('allows five minutes of peer silence in etcd mode, and one election timeout in quick mode', () => {
   expect([silenceMsOf('etcd', 900), silenceMsOf('quick', 900)]).toEqual([300_000, 900]);
 });
 
-describe('an election', () => {
-  it('waits for its time-out, though the leader’s process is known to be gone', async () => {
+describe('an election in etcd failover mode', () => {
+  it('waits for the election timeout even if the leader is known to have exited', async () => {
     const { all, leader } = await started();
     await all.kill(leader.id);
     const from = all.clock.now();
@@ -272,8 +272,8 @@ describe('an election', () => {
   });
 });
 
-describe('a member that comes back', () => {
-  it('stays with the leader that it has heard of, though another member connects behind that', async () => {
+describe('a restarted member', () => {
+  it('keeps following a known leader when a peer connects afterward', async () => {
     const all = cluster(undefined, { failover: 'etcd' });
     await all.leader();
     const storage = await all.kill('a1');
@@ -320,8 +320,8 @@ function recordedParts(facts: Partial<FailoverParts> = {}) {
   return { asked, parts, command, etcdReads: record('etcdReads') as EtcdReads };
 }
 
-describe('a quick member', () => {
-  it('asks all again that a lost leader may have had, and that it did not take', () => {
+describe('QuickFailover', () => {
+  it('retries requests that a lost leader may have received, and rejected proposals', () => {
     const { asked, parts } = recordedParts();
     const quick = new QuickFailover(parts);
     const all = ['proposals requeueAll', 'changes resend', 'reads failAllRounds'];
@@ -336,7 +336,7 @@ describe('a quick member', () => {
     expect(asked).toEqual(['proposals requeue 7']);
   });
 
-  it('asks again without an answer after two election time-outs, for a read after one', () => {
+  it('resends proposals after two election timeouts, and reads after one', () => {
     expect(pacesOf('quick', electionMs)).toEqual({
       elections: {},
       resendMs: 2 * electionMs,
@@ -347,34 +347,54 @@ describe('a quick member', () => {
   it.each([
     ['E_RAFT_TIMEOUT', undefined],
     ['E_RAFT_NO_LEADER', 5],
-  ])('ends a read as %s when there has been no leader since %s', (failure, leaderlessSince) => {
+  ])('fails a read with %s if leaderlessSince is %s', (failure, leaderlessSince) => {
     const leadership = { changes: 1, leaderSince: 0, leaderlessSince };
 
     expect(new QuickFailover(recordedParts({ leadership }).parts).causeOfRead()).toBe(failure);
   });
 });
 
-describe('a write of a quick member whose time is over', () => {
+describe('a write that times out in quick failover mode', () => {
   const [no, led] = [undefined, -1_000_000];
   it.each([
+    ['E_RAFT_TIMEOUT', 'an unchanged leader', { leaderlessSince: no, leaderSince: led }, 0],
     [
-      'E_RAFT_TIMEOUT',
-      'the same leader all the time',
-      { leaderlessSince: no, leaderSince: led },
+      'E_RAFT_TIMEOUT_LEADER_FAILED',
+      'a leader elected right after it started',
+      { leaderlessSince: no, leaderSince: 1 },
       0,
     ],
-    ['E_RAFT_TIMEOUT_LEADER_FAILED', 'a new leader', { leaderlessSince: no, leaderSince: 1 }, 0],
-    ['E_RAFT_TIMEOUT_LEADER_FAILED', 'one soon', { leaderlessSince: no, leaderSince: 1_999 }, 0],
-    ['E_RAFT_TIMEOUT', 'one much later', { leaderlessSince: no, leaderSince: 2_000 }, 0],
-    ['E_RAFT_TIMEOUT', 'one from the start', { leaderlessSince: no, leaderSince: 0 }, 0],
+    [
+      'E_RAFT_TIMEOUT_LEADER_FAILED',
+      'a leader elected within two election timeouts',
+      { leaderlessSince: no, leaderSince: 1_999 },
+      0,
+    ],
+    [
+      'E_RAFT_TIMEOUT',
+      'a leader elected after two election timeouts',
+      { leaderlessSince: no, leaderSince: 2_000 },
+      0,
+    ],
+    [
+      'E_RAFT_TIMEOUT',
+      'a leader elected as it started',
+      { leaderlessSince: no, leaderSince: 0 },
+      0,
+    ],
     [
       'E_RAFT_TIMEOUT_CONNECTION_LOST',
-      'none any more',
+      'a leader that was lost',
       { leaderlessSince: 1, leaderSince: led },
       0,
     ],
-    ['E_RAFT_NO_LEADER', 'none at any time', { leaderlessSince: 0, leaderSince: no }, undefined],
-  ])('ends as %s with %s', (failure, _leader, leadership, sentAt) => {
+    [
+      'E_RAFT_NO_LEADER',
+      'no leader at any time',
+      { leaderlessSince: 0, leaderSince: no },
+      undefined,
+    ],
+  ])('fails with %s given %s', (failure, _leader, leadership, sentAt) => {
     const parts = { leadership, electionTimeoutMs: electionMs } as unknown as FailoverParts;
 
     const cause = new QuickFailover(parts).causeOf({ data: Buffer.of(), startedAt: 0, sentAt });
@@ -383,7 +403,7 @@ describe('a write of a quick member whose time is over', () => {
   });
 });
 
-describe('a member in the way of etcd', () => {
+describe('EtcdFailover', () => {
   const voters = new Set(['a1', 'b2', 'c3', 'd4', 'e5']);
   const follower = { role: 'follower', leader: 'b2', voters } as const;
   const leader = { ...follower, role: 'leader', leader: 'a1' } as const;
@@ -391,13 +411,28 @@ describe('a member in the way of etcd', () => {
 
   it.each([
     ['E_RAFT_TIMEOUT', 'knows no leader', { ...follower, leader: undefined }, {}],
-    ['E_RAFT_TIMEOUT', 'follows', follower, { b2: early }],
-    ['E_RAFT_TIMEOUT_CONNECTION_LOST', 'lacks its leader', follower, { c3: early, d4: early }],
-    ['E_RAFT_TIMEOUT_CONNECTION_LOST', 'lacked its leader', follower, { b2: early + 1 }],
-    ['E_RAFT_TIMEOUT', 'leads a majority', leader, { b2: early, e5: early }],
-    ['E_RAFT_TIMEOUT_CONNECTION_LOST', 'leads a minority', leader, { b2: early }],
-    ['E_RAFT_TIMEOUT_CONNECTION_LOST', 'led a minority', leader, { b2: early, e5: early + 1 }],
-  ])('ends a request as %s when it %s', (failure, _what, core, since) => {
+    ['E_RAFT_TIMEOUT', 'is connected to its leader', follower, { b2: early }],
+    [
+      'E_RAFT_TIMEOUT_CONNECTION_LOST',
+      'is disconnected from its leader',
+      follower,
+      { c3: early, d4: early },
+    ],
+    [
+      'E_RAFT_TIMEOUT_CONNECTION_LOST',
+      'reconnected to its leader meanwhile',
+      follower,
+      { b2: early + 1 },
+    ],
+    ['E_RAFT_TIMEOUT', 'leads a connected majority', leader, { b2: early, e5: early }],
+    ['E_RAFT_TIMEOUT_CONNECTION_LOST', 'leads without a connected majority', leader, { b2: early }],
+    [
+      'E_RAFT_TIMEOUT_CONNECTION_LOST',
+      'regained its majority meanwhile',
+      leader,
+      { b2: early, e5: early + 1 },
+    ],
+  ])('reports %s on a timeout if the member %s', (failure, _what, core, since) => {
     const upSince = new Map(Object.entries(since));
     const { parts, etcdReads } = recordedParts({ core, upSince });
     const failover = new EtcdFailover(parts, etcdReads);
@@ -411,7 +446,7 @@ describe('a member in the way of etcd', () => {
     expect(causes).toEqual([failure, failure]);
   });
 
-  it('tells of the leader before it those that asked within two election time-outs', async () => {
+  it('reports a leader failure for requests that started up to two election timeouts before its election', async () => {
     const clock = new ManualClock();
     const upSince = new Map([...voters].map((id) => [id, -1]));
     const { parts, etcdReads } = recordedParts({ clock, core: leader, upSince });
@@ -427,7 +462,7 @@ describe('a member in the way of etcd', () => {
     expect(causes).toEqual(['E_RAFT_TIMEOUT', failed, failed, 'E_RAFT_TIMEOUT']);
   });
 
-  it('refuses what it drops itself to clients of v3 alone, and asks nothing again', () => {
+  it('rejects only local v3 proposals that it drops, and never retries', () => {
     const { asked, parts, etcdReads } = recordedParts();
     const failover = new EtcdFailover(parts, etcdReads);
 
@@ -435,6 +470,6 @@ describe('a member in the way of etcd', () => {
     again.push(failover.asksAgain(1, false));
 
     expect(again).toEqual([false, false, false, false]);
-    expect(asked).toEqual(['proposals refuse 1 E_RAFT_DROPPED']);
+    expect(asked).toEqual(['proposals reject 1 E_RAFT_DROPPED']);
   });
 });

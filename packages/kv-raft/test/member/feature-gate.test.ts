@@ -27,8 +27,8 @@ function refused(names: string): unknown {
   return { ok: false, failure: 'E_V3_MEMBERS', message };
 }
 
-describe('the first command of the v3 API', () => {
-  it('is refused, wherever it is asked for, while a member is of an older version', async () => {
+describe('the first v3 command', () => {
+  it('is rejected by every member while one runs an older version', async () => {
     const old = new Set(['c3']);
     const all = mixed(old);
     await takesChanges(all, await all.leader());
@@ -39,7 +39,7 @@ describe('the first command of the v3 API', () => {
 
     old.clear();
     all.start('c3', await all.kill('c3'));
-    await all.until('what the new version publishes', () => {
+    await all.until('the upgraded member to publish', () => {
       const lines = all.log.lines.filter(({ message }) => message.includes('{Name:name-c3 '));
       return lines[1];
     });
@@ -47,7 +47,7 @@ describe('the first command of the v3 API', () => {
     expect(await all.outcome(write(follower))).toEqual({ ok: true, answer: 1 });
   });
 
-  it('needs no member that is away, if that has told of itself before the leader started', async () => {
+  it('is accepted while a member is down, if that member published its level earlier', async () => {
     const all = mixed(new Set());
     await takesChanges(all, await all.leader());
     const [away, other] = await all.followers();
@@ -61,7 +61,7 @@ describe('the first command of the v3 API', () => {
     expect(outcome).toEqual({ ok: true, answer: 1 });
   });
 
-  it('waits for no member that has never started', async () => {
+  it('does not wait for a member that has never started', async () => {
     const all = mixed(new Set());
     await all.kill('c3');
     const leader = await all.leader();
@@ -71,7 +71,7 @@ describe('the first command of the v3 API', () => {
     expect(await all.outcome(write(leader))).toEqual({ ok: true, answer: 1 });
   });
 
-  it('waits for no member that was added and has yet to start', async () => {
+  it('does not wait for a newly added member that has not started', async () => {
     const all = mixed(new Set());
     const leader = await all.leader();
     await takesChanges(all, leader);
@@ -82,7 +82,7 @@ describe('the first command of the v3 API', () => {
   });
 });
 
-describe('the gate of a leader', () => {
+describe('FeatureGate', () => {
   const { v2, v3, learners } = entryLevel;
 
   /** Creates the gate of a1, in a cluster with b2 and c3. All entries are in term 1. */
@@ -125,7 +125,7 @@ describe('the gate of a leader', () => {
   const noV3 = 'the v3 API begins when all members serve it; not yet: ';
   const noLearners = 'learners can be added once all members support them; not yet supported by: ';
 
-  it('stays shut for a new leader that has yet to learn who has started', () => {
+  it('stays closed on a new leader until it has applied an entry of its term', () => {
     const { gate, at } = gateOf();
     at.term = 2;
     const names = 'b2 (has not started), c3 (has not started)';
@@ -136,7 +136,7 @@ describe('the gate of a leader', () => {
     expect([gate.whyNot(), gate.whyNot(learners)]).toEqual([undefined, undefined]);
   });
 
-  it('goes by what members say on their connections, and otherwise by what they published', () => {
+  it('prefers the level reported on a connection to the published level', () => {
     const { gate, publish } = gateOf();
     const served = (): unknown => [gate.serves('b2'), gate.serves('b2', learners)];
     const seen = [served()];
@@ -158,21 +158,21 @@ describe('the gate of a leader', () => {
     expect([whyNot, whyNoLearners]).toEqual([undefined, `${noLearners}name-b2`]);
   });
 
-  it('waits for a member that is connected, though it has yet to publish', () => {
+  it('waits for a connected v2-only member that has not published yet', () => {
     const { gate } = gateOf();
     gate.connected('c3', v2);
 
     expect(gate.whyNot()).toBe(`${noV3}c3 (has not started)`);
   });
 
-  it('is shut by a member that serves v2 itself', () => {
+  it('stays closed if the local member supports only v2', () => {
     const { gate, publish } = gateOf(v2);
     publish('a1', learners);
 
     expect([gate.serves('a1'), gate.whyNot()]).toEqual([false, `${noV3}name-a1`]);
   });
 
-  it('names the leader that would not understand, in words that are recognised', () => {
+  it('names the unsupported member in a rejection, and recognizes only v3 rejections', () => {
     const { gate, publish } = gateOf();
     publish('b2', v2);
 
@@ -185,13 +185,13 @@ describe('the gate of a leader', () => {
   const tellsV3 = `the cluster contains v3 data: members need ${startWithV3} from now on`;
   const tellsLearners = `the cluster has learners: members need ${startWithV3} from now on`;
   it.each([
-    ['entries of v2', [memberEntry(9, 'd4')], [], [], []],
-    ['a command of v3', [v3Entry], [], [v3], [tellsV3]],
-    ['applied data of v3', [], [v3Entry], [v3], [tellsV3]],
+    ['v2 entries', [memberEntry(9, 'd4')], [], [], []],
+    ['a v3 command', [v3Entry], [], [v3], [tellsV3]],
+    ['applied v3 data', [], [v3Entry], [v3], [tellsV3]],
     ['a learner', [learnerEntry], [], [learners], [tellsLearners]],
     ['an applied learner', [], [learnerEntry], [learners], [tellsLearners]],
-    ['a learner behind data of v3', [learnerEntry], [v3Entry], [learners], [tellsLearners]],
-  ])('is open for good with %s', (_what, entries, applied, reached, told) => {
+    ['a learner after v3 data', [learnerEntry], [v3Entry], [learners], [tellsLearners]],
+  ])('opens permanently up to the level of %s', (_what, entries, applied, reached, told) => {
     const { gate, log, levels, apply, publish } = gateOf();
     publish('b2', v2);
     for (const entry of applied) apply(entry);
@@ -207,7 +207,7 @@ describe('the gate of a leader', () => {
     expect(gate.whyNot(learners)).toBe(level >= learners ? undefined : `${noLearners}name-b2`);
   });
 
-  it('opens for v3 first, and for learners later', () => {
+  it('opens for v3 first and for learners later', () => {
     const { gate, levels } = gateOf();
 
     for (const entry of [v3Entry, learnerEntry, v3Entry]) gate.look([entry]);
@@ -216,8 +216,8 @@ describe('the gate of a leader', () => {
   });
 });
 
-describe('the version of the cluster', () => {
-  it('rises when all members have told of a higher one', async () => {
+describe('the cluster version', () => {
+  it('rises once all members have published a higher version', async () => {
     const old = new Set(['c3']);
     const all = mixed(old, { version: '3.5.21' });
     const leader = await all.leader();

@@ -29,7 +29,7 @@ class Setup {
         this.lines.push(JSON.stringify(request));
         this.refuse = answer;
       },
-      refused: (id, refusal) => this.lines.push(`no change ${id}: ${refusal.kind}`),
+      refused: (id, refusal) => this.lines.push(`rejected ${id}: ${refusal.kind}`),
     },
   });
 
@@ -38,8 +38,8 @@ class Setup {
   }
 }
 
-describe('a change at a follower', () => {
-  it('waits until the leader is connected', () => {
+describe('ForwardedChanges on a follower', () => {
+  it('sends a change only while the leader is connected', () => {
     const setup = new Setup();
     setup.connected = false;
     const early = setup.forwarded.send('b2', change);
@@ -49,25 +49,25 @@ describe('a change at a follower', () => {
     expect(setup.sent).toEqual([{ kind: 'proposeChange', requestId: 3, change: bytes(change) }]);
   });
 
-  it('is refused by an answer with an error, and by no other', () => {
+  it('reports a rejection only for a response with an error', () => {
     const { forwarded, lines } = new Setup();
     const error = { code: 'x', message: '{"kind":"not-found"}' };
     forwarded.answered({ kind: 'changeAnswer', requestId: 2, error: undefined });
     forwarded.answered({ kind: 'changeAnswer', requestId: 3, error });
 
-    expect(lines).toEqual(['no change 3: not-found']);
+    expect(lines).toEqual(['rejected 3: not-found']);
   });
 });
 
-describe('a change at the leader', () => {
-  it('is taken without the fields that this version does not know', () => {
+describe('ForwardedChanges on the leader', () => {
+  it('drops unknown fields from a change', () => {
     const setup = new Setup();
     setup.take({ ...change, more: 1 });
 
     expect(setup.lines).toEqual([JSON.stringify(change)]);
   });
 
-  it('is answered when it is refused', () => {
+  it('responds when a change is rejected', () => {
     const setup = new Setup();
     setup.take(change);
     setup.refuse({ kind: 'id-exists' });
@@ -88,7 +88,7 @@ describe('a change at the leader', () => {
     { ...change, peerUrls: ['http://d4:2380', 4] },
     { ...change, session: 'x' },
     { ...change, sequence: 0.5 },
-  ])('is an error if no member would send it: %o', (value) => {
+  ])('throws on a malformed change: %o', (value) => {
     const setup = new Setup();
 
     expect(() => setup.take(value)).toThrow('not a change of membership');

@@ -3,7 +3,7 @@ import { RecordingLog } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { FullDisk } from '../../src/member/full-disk.js';
 
-it('a full disk makes the member hand over, again only while a save waits, until there is space', async () => {
+it('transfers leadership when the disk fills up, and retries only while a save is blocked', async () => {
   const log = new RecordingLog();
   const host = { isSaving: false };
   let tell: (state: 'full' | 'ok') => void = () => undefined;
@@ -38,7 +38,7 @@ it('a full disk makes the member hand over, again only while a save waits, until
   expect(disk.isFull).toBe(false);
   tick(true);
 
-  expect(asked, 'hand-overs after each tick').toEqual([0, 1, 1, 2, 2]);
+  expect(asked, 'transfers started after each tick').toEqual([0, 1, 1, 2, 2]);
   expect(log.lines.map(({ message }) => message)).toEqual([
     'disk is full: writes are refused',
     'disk has space again',

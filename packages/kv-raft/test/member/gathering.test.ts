@@ -6,8 +6,8 @@ import { cluster, turns } from '../support/test-cluster.js';
 
 const mebibyte = 1024 * 1024;
 
-describe('a write', () => {
-  it('that comes while the leader writes its log leaves with all others that do', async () => {
+describe('proposal batching', () => {
+  it('sends all writes that arrive during a log write in one append', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -26,14 +26,14 @@ describe('a write', () => {
       asked.push(three.write(member, `key-${asked.length}`));
     }
     await turns();
-    expect(sent, 'while the first is written').toEqual([1]);
+    expect(sent, 'while the first write is being saved').toEqual([1]);
     for (const { storage } of three.members.values()) storage.release();
 
     expect(await three.outcome(Promise.all(asked))).toHaveLength(4);
     expect(sent).toEqual([1, 3]);
   });
 
-  it('is refused when too much gathers, however long the disks hang', async () => {
+  it('rejects writes once too much is uncommitted, even while the disks hang', async () => {
     const raft = { ...defaultConfig, random: seededPrng(1), maxUncommittedBytes: 4 * mebibyte };
     const three = cluster(undefined, { raft });
     const leader = await three.leader();
@@ -50,7 +50,7 @@ describe('a write', () => {
     expect(first).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
   });
 
-  it('goes on without the disk of a leader that had proposed much in vain before', async () => {
+  it('does not wait for the hung disk of a reelected leader whose earlier proposals were lost', async () => {
     const three = cluster();
     const old = await three.leader();
     await three.outcome(three.write(old, 'warm-up'));

@@ -38,14 +38,19 @@ class Leader {
   }
 }
 
-describe('a leader that stops', () => {
+describe('leadership transfer', () => {
   it.each([
-    ['is furthest ahead', ['b2', 'c3', 'd4'], undefined, ['c3']],
-    ['is furthest ahead', ['c3', 'd4', 'f6'], undefined, ['c3']],
-    ['is the first of equals', ['b2', 'd4', 'f6'], undefined, ['b2']],
-    ['has been connected the longest', ['b2', 'c3', 'd4'], { b2: 3, c3: 7, d4: 1 }, ['b2']],
-    ['is there: nobody', ['d4'], undefined, []],
-  ])('asks the connected voter that %s', async (_which, connected, upSince, asked) => {
+    ['the connected voter with the longest log', ['b2', 'c3', 'd4'], undefined, ['c3']],
+    ['the connected voter with the longest log', ['c3', 'd4', 'f6'], undefined, ['c3']],
+    ['the first of equally good voters', ['b2', 'd4', 'f6'], undefined, ['b2']],
+    [
+      'the longest-connected voter, given upSince',
+      ['b2', 'c3', 'd4'],
+      { b2: 3, c3: 7, d4: 1 },
+      ['b2'],
+    ],
+    ['no target if no voter is connected', ['d4'], undefined, []],
+  ])('chooses %s', async (_which, connected, upSince, asked) => {
     const leader = new Leader();
     const since = upSince && { upSince: new Map(Object.entries(upSince)) };
 
@@ -56,7 +61,7 @@ describe('a leader that stops', () => {
     expect([leader.asked, leader.scheduled]).toEqual([asked, asked.length]);
   });
 
-  it('asks nobody when it does not lead', async () => {
+  it('does nothing on a follower', async () => {
     const leader = new Leader();
     leader.role = 'follower';
 
@@ -66,9 +71,9 @@ describe('a leader that stops', () => {
   });
 
   it.each([
-    ['another leads', 5, undefined, { leads: true, at: 50 }],
-    ['its time is over', Infinity, undefined, { leads: false, at: 100 }],
-    ['it sees at a tick that another leads', 5, 40, { leads: true, at: 80 }],
+    ['another member is the leader', 5, undefined, { leads: true, at: 50 }],
+    ['the timeout', Infinity, undefined, { leads: false, at: 100 }],
+    ['the first poll that sees another leader', 5, 40, { leads: true, at: 80 }],
   ])('waits until %s', async (_what, steps, lookMs, end) => {
     const leader = new Leader();
     const { clock } = leader;

@@ -35,7 +35,7 @@ async function oneOfThreeKilled(strict = true) {
   return { three, leader, other, dead: dead.id };
 }
 
-it('refuses what would cost the majority, and writes go on', async () => {
+it('rejects changes that would lose quorum, and keeps accepting writes', async () => {
   const { three, leader, other } = await oneOfThreeKilled();
 
   for (const change of [remove(other.id), remove(leader.id), add, addLearner]) {
@@ -47,21 +47,21 @@ it('refuses what would cost the majority, and writes go on', async () => {
   expect((await three.outcome(three.write(leader, 'k'))).ok).toBe(true);
 });
 
-it('removes the member that is gone, and then takes another one', async () => {
+it('allows removing the dead member, and then adding a new one', async () => {
   const { three, leader, dead } = await oneOfThreeKilled();
 
   expect(await three.outcome(remove(dead)(leader))).toMatchObject({ ok: true });
   expect(await three.outcome(add(leader))).toMatchObject({ ok: true });
 });
 
-it('takes any change without the check', async () => {
+it('allows any change without the strict reconfig check', async () => {
   const { three, leader, other } = await oneOfThreeKilled(false);
 
   expect(await three.outcome(add(leader))).toMatchObject({ ok: true });
   expect(await three.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
-it('wants connections of five seconds, as the member has them that is asked', async () => {
+it('requires five seconds of connection time, as seen by the member that gets the request', async () => {
   const five = await healthy(['a1', 'b2', 'c3', 'd5', 'e6']);
   const leader = await five.leader();
   const [id] = [...five.members.keys()].filter((one) => one !== leader.id);
@@ -74,7 +74,7 @@ it('wants connections of five seconds, as the member has them that is asked', as
   expect(await five.outcome(remove(leader.id)(back))).toMatchObject({ ok: true });
 });
 
-it('counts one that is silent, whose connections stay', async () => {
+it("counts a silent member as connected, because etcd's connections stay open", async () => {
   const three = await healthy(['a1', 'b2', 'c3']);
   const leader = await three.leader();
   const [silent, other] = await three.followers();
@@ -86,7 +86,7 @@ it('counts one that is silent, whose connections stay', async () => {
   expect(await three.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
-it('does not count one that has been silent for five minutes: its machine may be gone', async () => {
+it('stops counting a member after five minutes of silence', async () => {
   const three = await healthy(['a1', 'b2', 'c3']);
   const leader = await three.leader();
   const [silent, other] = await three.followers();
@@ -98,7 +98,7 @@ it('does not count one that has been silent for five minutes: its machine may be
   expect((await three.outcome(three.write(leader, 'k'))).ok).toBe(true);
 });
 
-it('takes a second member at once, and none of two may be added to while one is away', async () => {
+it('adds a second member immediately, but no third while one of two is down', async () => {
   const one = cluster(['a1']);
   await namesPublished(one, await one.leader());
   expect(await one.outcome(add(one.member('a1')))).toMatchObject({ ok: true });

@@ -10,25 +10,33 @@ const restMs = 299_000;
 type Step = 'up' | 'refused' | 'lost' | 'silent' | number;
 
 it.each<readonly [string, readonly Step[], number | undefined]>([
-  ['from when it came', [50, 'up', 500], 500],
-  ['not at all before', [50], undefined],
-  ['not when its process has ended', ['up', 500, 'refused'], undefined],
-  ['not when the connection is lost', ['up', 500, 'lost'], undefined],
-  ['anew when it is back', ['up', 500, 'lost', 100, 'up', 7], 7],
-  ['on while it is silent', ['up', 500, 'silent', 300], 800],
-  ['as ever when it is heard again', ['up', 500, 'silent', 300, 'up', 1], 801],
-  ['on until the system gives up', ['up', 1, 'silent', restMs - 1], restMs],
-  ['no longer', ['up', 1, 'silent', restMs], undefined],
+  ['counts from when a peer connects', [50, 'up', 500], 500],
+  ['is undefined before a peer connects', [50], undefined],
+  ['is undefined after the peer exits', ['up', 500, 'refused'], undefined],
+  ['is undefined after the connection is lost', ['up', 500, 'lost'], undefined],
+  ['restarts after a reconnect', ['up', 500, 'lost', 100, 'up', 7], 7],
+  ['keeps counting while the peer is silent', ['up', 500, 'silent', 300], 800],
+  ['keeps counting when a silent peer reconnects', ['up', 500, 'silent', 300, 'up', 1], 801],
+  ['keeps counting until the keep-alive timeout', ['up', 1, 'silent', restMs - 1], restMs],
+  ['is undefined after the keep-alive timeout', ['up', 1, 'silent', restMs], undefined],
   [
-    'no longer, though told of its silence again',
+    'is not extended by a second silence report',
     ['up', 'silent', 1, 'silent', restMs - 1],
     undefined,
   ],
-  ['on, told of its silence again', ['up', 'silent', 1, 'silent', restMs - 2], restMs - 1],
-  ['anew when it is back after that', ['up', 'silent', restMs, 'up', 5], 5],
-  ['on when it was heard before that', ['up', 'silent', 9, 'up', 'silent', restMs - 1], restMs + 8],
-  ['not for silence alone', ['silent', 5], undefined],
-])('a member counts as connected %s', async (_when, steps, expected) => {
+  [
+    'is not cut short by a second silence report',
+    ['up', 'silent', 1, 'silent', restMs - 2],
+    restMs - 1,
+  ],
+  ['restarts after a reconnect past the keep-alive timeout', ['up', 'silent', restMs, 'up', 5], 5],
+  [
+    'gets a new keep-alive timeout after a reconnect',
+    ['up', 'silent', 9, 'up', 'silent', restMs - 1],
+    restMs + 8,
+  ],
+  ['is undefined for a silent peer that never connected', ['silent', 5], undefined],
+])('connection uptime %s', async (_when, steps, expected) => {
   const clock = new ManualClock();
   const held = new HeldConnections(clock, silenceMs);
   held.up('other');

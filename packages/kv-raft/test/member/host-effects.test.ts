@@ -19,8 +19,8 @@ const heartbeat: Message = {
 const reply: Message = { ...heartbeat, kind: 'heartbeatReply' };
 const soft = { role: 'leader', term: 3, vote: 'me', leader: 'me' } as const;
 
-describe('a turn', () => {
-  it('sends what may leave at once, writes, applies, answers, and sends the rest when all is durable', async () => {
+describe('a RaftHost iteration', () => {
+  it('sends, applies, reports reads and saves, then sends the messages that needed the save', async () => {
     const setup = await started();
 
     const first = await setup.turn({
@@ -50,7 +50,7 @@ describe('a turn', () => {
     expect(await setup.passes()).toEqual([['turn']]);
   });
 
-  it('writes what has gathered before it looks at what the last write allows', async () => {
+  it('starts the next write before it reports the previous one as saved', async () => {
     const setup = await started();
     setup.storage.hold();
     await setup.turn({ entries: entries(1, 1, 1) });
@@ -60,14 +60,14 @@ describe('a turn', () => {
     expect(await setup.pass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
   });
 
-  it('is one, whatever came in since the last', async () => {
+  it('runs once for several schedule() calls', async () => {
     const setup = await started();
     for (let i = 0; i < 3; i += 1) setup.host.schedule();
 
     expect(await setup.passes()).toEqual([['turn']]);
   });
 
-  it('does not follow a message that leaves nothing to do', async () => {
+  it('is not scheduled by a message that produces no Ready', async () => {
     const setup = await started();
     setup.host.step(heartbeat);
     const quiet = await setup.passes();
@@ -84,7 +84,7 @@ describe('a turn', () => {
     ]);
   });
 
-  it('ends after 32 wishes of the core, so that the sockets are read', async () => {
+  it('yields to socket I/O after 32 Readys', async () => {
     const setup = await started();
     setup.storage.hold();
     await setup.turn({ entries: entries(1, 1, 1) });
@@ -98,8 +98,8 @@ describe('a turn', () => {
   });
 });
 
-describe('time', () => {
-  it('ticks, and has a commit index alone written every tenth time', async () => {
+describe('RaftHost timers', () => {
+  it('ticks the core, and saves a lone commit index on every tenth tick', async () => {
     const setup = await started();
     await setup.turn({ hardState: hard(1, 5) });
     await setup.passes();
@@ -120,7 +120,7 @@ describe('time', () => {
     expect(later.at(-1)).toEqual(['tick', 'write 0, commit 5', 'turn']);
   });
 
-  it('wakes the core when it asked for it last, with its word', async () => {
+  it("wakes the core only for its latest wake request, with that request's token", async () => {
     const setup = await started();
     await setup.turn({ wake: { afterMs: 10, token: 4 } });
     await setup.turn({ wake: { afterMs: 20, token: 5 } });
@@ -134,7 +134,7 @@ describe('time', () => {
     expect(await setup.pass()).toEqual(['wake 5', 'turn']);
   });
 
-  it('in which parts of a large message come is no silence: one a tick counts', async () => {
+  it('treats chunks of a large message as one heartbeat per tick', async () => {
     const setup = await started();
     setup.core.leader = 'b2';
     for (const from of ['b2', 'c3', 'b2']) setup.host.partCame(from);
@@ -152,7 +152,7 @@ describe('time', () => {
 });
 
 describe('committed entries', () => {
-  it('are applied in parts of 256 KiB, behind each of which others have their turn', async () => {
+  it('are applied 256 KiB at a time, yielding in between', async () => {
     const setup = await started();
     const half = 'x'.repeat(128 * 1024 - entryBytes);
     const committed = textEntries(1, half, half, half, half.slice(1), half, half);
@@ -166,7 +166,7 @@ describe('committed entries', () => {
     ]);
   });
 
-  it('wait for a long command', async () => {
+  it('wait for a long command to finish', async () => {
     const setup = await started();
 
     const first = await setup.turn({ committed: textEntries(1, 'long', 'short', 'short') });
@@ -188,7 +188,7 @@ describe('committed entries', () => {
     ]);
   });
 
-  it('may change the members: they are old until just that one is applied', async () => {
+  it('leave the membership stale exactly until a membership change is applied', async () => {
     const setup = await started();
     const [large, long] = textEntries(1, 'x'.repeat(256 * 1024), 'long');
     const committed = [large!, memberEntry(2, 'd4'), { ...long!, index: 3 }];
@@ -202,7 +202,7 @@ describe('committed entries', () => {
   });
 });
 
-describe('a snapshot of the leader', () => {
+describe('a snapshot from the leader', () => {
   const meta = (index: number) => ({ index, term: 2, voters: ['me'] });
 
   async function arrived(setup: ScriptedHost, index: number, text: string): Promise<void> {
@@ -211,7 +211,7 @@ describe('a snapshot of the leader', () => {
     await writer.finish();
   }
 
-  it('takes its place in parts; what follows it waits, and what it covers is not applied', async () => {
+  it('is restored in steps, delays later entries, and skips the entries that it covers', async () => {
     const setup = await started();
     await arrived(setup, 50, 'some content');
 
@@ -234,7 +234,7 @@ describe('a snapshot of the leader', () => {
     expect(setup.host.hasOldMembers).toBe(false);
   });
 
-  it('ends a long command, and those behind it take one part a pass as ever', async () => {
+  it('cancels a long command, and later ones still run one step per pass', async () => {
     const setup = await started();
     setup.state.pauses = false;
     await arrived(setup, 50, 'content');
@@ -247,8 +247,8 @@ describe('a snapshot of the leader', () => {
     expect(parts.filter((count) => count > 0)).toEqual([1, 1]);
   });
 
-  it.each(['while it is read', 'between its parts'])(
-    'gives way to a newer one %s',
+  it.each(['while it is read', 'between restore steps'])(
+    'is superseded by a newer snapshot %s',
     async (when) => {
       const setup = await started();
       await arrived(setup, 50, 'old');
@@ -273,8 +273,8 @@ describe('a snapshot of the leader', () => {
   );
 });
 
-describe('a host that', () => {
-  it('cannot go on says so once, and does nothing any more', async () => {
+describe('a stopped RaftHost', () => {
+  it('reports a fatal error once and then does nothing', async () => {
     const setup = await started();
     await setup.turn({ wake: { afterMs: 10, token: 1 } });
     setup.storage.hold();
@@ -297,7 +297,7 @@ describe('a host that', () => {
     expect(timers).toBe(0);
   });
 
-  it('is closed restores no snapshot', async () => {
+  it('does not finish restoring a snapshot', async () => {
     const setup = await started();
     await setup.turn({ snapshot: { index: 50, term: 2, voters: ['me'] } });
 

@@ -89,8 +89,8 @@ function textOf(request: Request): string {
 const publication =
   '/0/members/a1/attributes {"name":"one","clientURLs":["http://a:2379","http://b:2379"]';
 
-describe('the publication of a member', () => {
-  it('waits for an entry of a leader, and is repeated until the cluster holds it', async () => {
+describe("publishing a member's attributes", () => {
+  it('waits for an entry from a leader, and retries until it succeeds', async () => {
     const home = new Home();
     home.tick('follower');
     const early = await home.settle();
@@ -120,10 +120,10 @@ describe('the publication of a member', () => {
 
   it.each([
     ['its name', { name: 'other' }],
-    ['its client URLs', { clientUrls: ['http://a:2379'] }],
+    ['its list of client URLs', { clientUrls: ['http://a:2379'] }],
     ['its version', { understands: { level: entryLevel.learners, version: '3.4.0' } }],
-    ['what it understands', { understands: { level: entryLevel.v3, version: '3.5.0' } }],
-  ])('comes again when %s has changed since its last life', async (_what, last) => {
+    ['its entry level', { understands: { level: entryLevel.v3, version: '3.5.0' } }],
+  ])('publishes again if %s has changed since the last run', async (_what, last) => {
     const home = new Home({ v3: new Counter(), version: '3.5.0' });
     const understands = { level: entryLevel.learners, version: '3.5.0' };
     const clientUrls = [...urls].sort();
@@ -136,7 +136,7 @@ describe('the publication of a member', () => {
     expect(await home.settle()).toEqual([]);
   });
 
-  it('warns once of client URLs that another member has, too', async () => {
+  it('warns once about client URLs that another member also advertises', async () => {
     const home = new Home();
     home.other('2.3.0', ['http://a:2379', 'http://c:2379']);
     for (let i = 0; i < 3; i += 1) {
@@ -151,7 +151,7 @@ describe('the publication of a member', () => {
     ]);
   });
 
-  it('does not come from a member that was removed', async () => {
+  it('does not publish for a removed member', async () => {
     const home = new Home();
     home.apply(set('key'));
     home.applier.members.applyChange({ kind: 'remove', node: 'a1', context: Buffer.from('{}') });
@@ -162,8 +162,8 @@ describe('the publication of a member', () => {
   });
 });
 
-describe('the version of the cluster', () => {
-  it('is settled by the first leader alone', async () => {
+describe('the cluster version', () => {
+  it('is initialized by a new leader only while it is unset', async () => {
     const home = new Home();
     home.housekeeping.startLeading();
     const failed = await home.settle(false);
@@ -186,7 +186,7 @@ describe('the version of the cluster', () => {
     ['2.4.0', '3.0.0', undefined],
     ['3.10.1', '3.9.0', '3.10.0'],
     ['3.12.0', '3.5.0', '3.11.0'],
-  ])('with a member of %s and one of 3.11 goes from %s to %s', async (version, now, next) => {
+  ])('with members at %s and 3.11 goes from %s to %s', async (version, now, next) => {
     const home = new Home({ v3: new Counter(), version: '3.11.2' });
     home.apply(clusterVersionCommand(now));
     home.tick('leader');
@@ -216,7 +216,7 @@ describe('the version of the cluster', () => {
     ]);
   });
 
-  it('is not raised before it is settled', async () => {
+  it('is not raised before it is initialized', async () => {
     const home = new Home({ v3: new Counter(), version: '3.5.0' });
     home.other('3.5.0');
     home.tick('leader');
@@ -227,7 +227,7 @@ describe('the version of the cluster', () => {
     expect(await home.settle()).toEqual([]);
   });
 
-  it('is raised by the next leader, and by the same one when it leads again', async () => {
+  it('is proposed again after a reelection, and after a failure', async () => {
     const home = new Home({ v3: new Counter(), version: '3.5.0' });
     home.apply(clusterVersionCommand('2.3.0'));
     home.other('3.5.0');
@@ -245,8 +245,8 @@ describe('the version of the cluster', () => {
   });
 });
 
-describe('the expiry of keys', () => {
-  it('is up to the leader, every half second, one at a time, while keys have an expiration', async () => {
+describe('key expiry', () => {
+  it('is proposed by the leader every 500 ms, one at a time, while any key has a TTL', async () => {
     const home = new Home();
     home.apply(set('key'));
     home.tick('leader');

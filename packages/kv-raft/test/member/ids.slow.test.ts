@@ -5,7 +5,7 @@ import { get } from '../support/exchange.js';
 import { etcdFound, startEtcd } from '../support/programs.js';
 
 describe.runIf(etcdFound)('a real etcd', () => {
-  it('reckons the same ids from the same flags', async () => {
+  it('computes the same IDs from the same flags', async () => {
     await using etcd = await startEtcd(['--initial-cluster-token', 'a token of its own']);
 
     const answer = await get(etcd.url, '/v2/members');

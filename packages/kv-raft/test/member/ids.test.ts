@@ -10,7 +10,7 @@ import {
 
 const discoveryUrl = 'http://127.0.0.1:21086/dbb111a38d099f51984539cfb3462659';
 
-describe('a member id', () => {
+describe('member IDs', () => {
   it.each([
     [['http://127.0.0.1:23480'], 'tok1', '3eb62a060376dacc'],
     [['http://127.0.0.1:23580'], 'tok1', 'ce8089838476e6cc'],
@@ -31,11 +31,11 @@ describe('a member id', () => {
       'http://127.0.0.1:21086/aaaae645eb20d65bb8f58bc143410903/',
       'd35864990fc5a676',
     ],
-  ])('of %j and %s is %s', (urls, token, id) => {
+  ])('hashes %j and %s to %s', (urls, token, id) => {
     expect(memberId(urls, token)).toBe(id);
   });
 
-  it('of a member added later depends on the second, not on a token', () => {
+  it('uses the current second instead of a token for a member added at runtime', () => {
     const urls = ['http://127.0.0.1:1'];
 
     const ids = [0, 999, 1_000].map((wallTime) => runtimeMemberId(urls, wallTime));
@@ -46,16 +46,16 @@ describe('a member id', () => {
   });
 });
 
-describe('a cluster id', () => {
+describe('cluster IDs', () => {
   it.each([
     [['3eb62a060376dacc', 'ce8089838476e6cc', 'cf6ab4148ad210d'], 'cae4294677cabe07'],
     [['da29ac759316a6e6', '6d950fb351cbda65', 'c2cac0fb2e3992ed'], 'b5dcd11575fe1d3d'],
-  ])('of %j, in any order, is %s', (ids, id) => {
+  ])('hashes %j, in any order, to %s', (ids, id) => {
     expect(clusterId(ids)).toBe(id);
     expect(clusterId([...ids].reverse())).toBe(id);
   });
 
-  it('with data of its own differs from that of any other data, however they are cut', () => {
+  it('depends on the initial data, but not on how it is split into chunks', () => {
     const ids = [['ab', 'c'], ['a', 'bc'], ['abd'], []].map((chunks) =>
       clusterIdWithData(
         'cae4294677cabe07',
@@ -69,7 +69,7 @@ describe('a cluster id', () => {
   });
 });
 
-it('ids have the order of their numbers', () => {
+it('compares IDs numerically', () => {
   expect(['b', '10', 'a', 'ff', 'a'].sort(compareIds)).toEqual(['a', 'a', 'b', '10', 'ff']);
   expect([compareIds('b', 'a'), compareIds('a', 'a')]).toEqual([1, 0]);
 });

@@ -40,8 +40,8 @@ const peer = (id: string, hasStarted = false, host = id) => ({
   hasStarted,
 });
 
-describe('the peers of a member', () => {
-  it('are those that it was started with until the log has it, then those of the log', () => {
+describe('KnownPeers', () => {
+  it('lists the seeds until the log includes this member, and then the members in the log', () => {
     const { applier, peers } = started();
     const lists = [peers.list()];
     applier.apply(memberEntry(1, 'b2'));
@@ -53,7 +53,7 @@ describe('the peers of a member', () => {
     expect(lists).toEqual([[b2, c3], [b2, c3], [peer('b2')]]);
   });
 
-  it('have started when an entry says so, though it is not applied yet', () => {
+  it('marks a peer as started by a publish entry, even before it is applied', () => {
     const { applier, peers } = started();
     for (const [i, id] of ['a1', 'b2', 'c3'].entries()) applier.apply(memberEntry(i + 1, id));
 
@@ -68,7 +68,7 @@ describe('the peers of a member', () => {
     expect(peers.list()).toEqual([peer('b2', true), peer('c3', true)]);
   });
 
-  it('stay connected for a while when they are removed, without being dialled', async () => {
+  it('keeps a removed peer for lingerMs, without URLs to dial', async () => {
     const { clock, applier, gone, peers } = started();
     applier.apply(memberEntry(1, 'a1'));
     const leaving = { id: 'b2', peerUrls: [] };

@@ -35,8 +35,8 @@ class Setup {
 const answer = (round: number, index?: number): string =>
   `to b2: ${JSON.stringify({ kind: 'readIndexAnswer', round, index })}`;
 
-describe('a leader', () => {
-  it('answers each question once, whether it came from here or from another member', () => {
+describe('LeaderReads on the leader', () => {
+  it('responds once to each local or remote request', () => {
     const { reads, lines } = new Setup();
 
     expect(reads.ask(70)).toBe(true);
@@ -53,7 +53,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('that is lost fails what was asked, so that it is asked anew', () => {
+  it('fails pending requests when the core fails them, so that they can be retried', () => {
     const { reads, lines } = new Setup();
     reads.ask(70);
     reads.askedBy('b2', 80);
@@ -64,7 +64,7 @@ describe('a leader', () => {
     expect(lines.slice(2)).toEqual(['70 failed', answer(80)]);
   });
 
-  it('whose core does not take a question says so, and owes no answer', () => {
+  it('fails a request immediately if the core rejects it, and does not respond again', () => {
     const { core, reads, lines } = new Setup();
     core.takes = false;
 
@@ -76,12 +76,12 @@ describe('a leader', () => {
   });
 });
 
-describe('a follower', () => {
+describe('LeaderReads on a follower', () => {
   it.each([
     { leader: 'c3', connected: true, asks: true },
     { leader: 'c3', connected: false, asks: false },
     { leader: undefined, connected: true, asks: false },
-  ])('with leader $leader, connected: $connected, asks it: $asks', (row) => {
+  ])('forwards only to a connected leader (leader: $leader, connected: $connected)', (row) => {
     const setup = new Setup();
     Object.assign(setup.core, { role: 'follower', leader: row.leader });
     setup.connected = row.connected;

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Leadership, goesFirst } from '../../src/member/leadership.js';
 import { cluster } from '../support/test-cluster.js';
 
-it('the candidate says that it stands, and each voter whom it votes for, once', async () => {
+it('logs the candidacy and each vote once', async () => {
   const three = cluster();
   const first = await three.leader();
   const { term } = first.server.backend.raft;
@@ -30,13 +30,13 @@ it('the candidate says that it stands, and each voter whom it votes for, once', 
   expect(told()).toEqual(election);
 });
 
-it('members that were all cut off from each other elect soon after, without a split vote', async () => {
+it('elects a leader quickly and without a split vote after a full partition heals', async () => {
   const three = cluster();
   const { term } = (await three.leader()).server.backend.raft;
   const ids = [...three.members.keys()];
   for (const id of ids) three.network.isolate(id);
   await three.until(
-    'nobody who knows a leader',
+    'all members to lose the leader',
     () =>
       ids.every((id) => three.member(id).server.backend.raft.leaderId === undefined) || undefined,
   );
@@ -46,11 +46,11 @@ it('members that were all cut off from each other elect soon after, without a sp
   for (const id of ids) three.network.isolate(id, false);
   const next = await three.leader();
 
-  expect(three.clock.now() - healed, 'no election time-out').toBeLessThan(1_000);
+  expect(three.clock.now() - healed, 'faster than an election timeout').toBeLessThan(1_000);
   expect(next.server.backend.raft.term).toBe(term + 1);
 });
 
-describe('what a member knows of its leader', () => {
+describe('Leadership', () => {
   const soft = (term: number, leader?: NodeId, vote?: NodeId): SoftState => ({
     term,
     leader,
@@ -58,7 +58,7 @@ describe('what a member knows of its leader', () => {
     role: leader === 'a1' ? 'leader' : 'follower',
   });
 
-  it('is noted for one leader in one term', () => {
+  it('considers a state recorded only if both leader and term match', () => {
     const [clock, logger] = [new ManualClock(), new RecordingLog()];
     const leadership = new Leadership({ self: 'a1', clock, logger, soft: soft(1) });
     leadership.note(soft(2, 'b2'));
@@ -68,7 +68,7 @@ describe('what a member knows of its leader', () => {
     expect(asked.map((state) => leadership.isNoted(state))).toEqual([true, false, false]);
   });
 
-  it('is who leads and since when, or since when nobody does', async () => {
+  it('tracks when a leader was elected or lost', async () => {
     const clock = new ManualClock({ wallTime: 1_000_000 });
     await clock.advance(5);
     const logger = new RecordingLog();
@@ -123,7 +123,7 @@ describe('what a member knows of its leader', () => {
     ]);
   });
 
-  it('is told with each vote once', () => {
+  it('logs each vote once', () => {
     const logger = new RecordingLog();
     const clock = new ManualClock();
     const leadership = new Leadership({ self: 'a1', clock, logger, soft: soft(1) });
@@ -141,7 +141,7 @@ describe('what a member knows of its leader', () => {
   });
 });
 
-describe('a cluster that starts', () => {
+describe('shouldCampaignFirst', () => {
   it.each([
     [['a1'], [], true],
     [['a1', 'b2'], [], false],
@@ -152,7 +152,7 @@ describe('a cluster that starts', () => {
     [['a1', 'b2', 'c3', 'd4'], ['d4'], false],
     [['a1', 'b2', 'c3', 'd4'], ['d4', 'c3'], true],
     [['b2', 'c3', 'd4'], ['b2', 'c3', 'd4'], false],
-  ])('of %j: a1, connected to %j, goes first: %s', (voters, connected, goes) => {
+  ])('with voters %j and a1 connected to %j returns %s', (voters, connected, goes) => {
     expect(goesFirst('a1', voters, (id) => connected.includes(id))).toBe(goes);
   });
 });

@@ -38,7 +38,7 @@ function refusedFor(problem: string): MemberOutcome {
 }
 
 describe('a learner', () => {
-  it('gets all that is written, also by a snapshot, and nobody waits for it', async () => {
+  it('receives all writes, also by snapshot, and is not needed for quorum', async () => {
     const one = withV3(['a1'], { snapshotCount: 5, keptEntries: 1 });
     const first = await one.leader();
     await takesChanges(one, first);
@@ -46,7 +46,7 @@ describe('a learner', () => {
     for (let i = 0; i < 20; i += 1) await one.outcome(one.write(first, `k${i}`));
 
     const learner = startAnew(one, id);
-    await one.until('what is written', () => one.value(learner, 'k19'));
+    await one.until('the learner to catch up', () => one.value(learner, 'k19'));
     await one.kill(id);
     const alone = one.start('a1', await one.kill('a1'));
     const written = await one.outcome(one.write(alone, 'without it'));
@@ -58,7 +58,7 @@ describe('a learner', () => {
     expect(alone.server.backend.raftStatus()).not.toHaveProperty('learner');
   });
 
-  it('serves its clients after a restart without a leader', async () => {
+  it('serves clients after a restart without a leader', async () => {
     const one = withV3(['a1']);
     const first = await one.leader();
     await takesChanges(one, first);
@@ -78,10 +78,10 @@ describe('a learner', () => {
     const { backend } = one.start(id, storage).server;
 
     expect(backend.caughtUp).toBe(false);
-    await one.until('it serves', () => (backend.caughtUp ? true : undefined));
+    await one.until('the learner to be caught up', () => (backend.caughtUp ? true : undefined));
   });
 
-  it('may vote when it has started and has caught up; then it counts', async () => {
+  it('can be promoted once it has started and caught up, and then counts toward quorum', async () => {
     const metrics = new MemberMetrics();
     const one = withV3(['a1'], { metrics });
     const first = await one.leader();
@@ -97,7 +97,7 @@ describe('a learner', () => {
     const promoted = await promote(learner);
     const again = await promote(first);
     await one.kill(id);
-    const written = await one.outcome(one.write(first, 'nobody agrees'));
+    const written = await one.outcome(one.write(first, 'no quorum'));
 
     expect(early).toEqual(refusedFor('not-ready'));
     expect(promoted).toMatchObject({ ok: true, member: { id, name: `name-${id}` } });
@@ -107,7 +107,7 @@ describe('a learner', () => {
     expect(written.ok).toBe(false);
   });
 
-  it('keeps its state when its addresses change, and leaves when it is removed', async () => {
+  it('stays a learner when its URLs change, and can be removed', async () => {
     const three = withV3(['a1', 'b2', 'c3']);
     const leader = await three.leader();
     await takesChanges(three, leader);
@@ -127,7 +127,7 @@ describe('a learner', () => {
     expect(leader.server.backend.members()).toHaveLength(3);
   });
 
-  it('is not asked to lead when the leader stops', async () => {
+  it('is never the target of a leadership transfer', async () => {
     const one = withV3(['a1']);
     const first = await one.leader();
     await takesChanges(one, first);
@@ -144,7 +144,7 @@ describe('a learner', () => {
     expect(learner.server.backend.raft).toMatchObject({ role: 'follower', term });
   });
 
-  it('is one at a time, with an address of its own', async () => {
+  it('is limited to one at a time, and needs a unique peer URL', async () => {
     const one = withV3(['a1']);
     const first = await one.leader();
     await takesChanges(one, first);
@@ -164,8 +164,8 @@ describe('a learner', () => {
   });
 });
 
-describe('a cluster with a member of an older version', () => {
-  it('takes no learner, wherever it is asked for, until that member runs a newer one', async () => {
+describe('a cluster with a member on an older version', () => {
+  it('rejects learners on every member until that member is upgraded', async () => {
     const old = new Set<NodeId>(['c3']);
     const all = cluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (old.has(id) ? undefined : new Counter()),
@@ -184,7 +184,7 @@ describe('a cluster with a member of an older version', () => {
     old.clear();
     const newer = all.start('c3', await all.kill('c3'));
     await all.leader();
-    await all.until('what the new version publishes', () => {
+    await all.until('the upgraded member to publish', () => {
       const lines = all.log.lines.filter(({ message }) => message.includes('{Name:name-c3 '));
       return lines[1];
     });
@@ -193,7 +193,7 @@ describe('a cluster with a member of an older version', () => {
     expect(newer.server.backend.members().filter(({ isLearner }) => isLearner)).toHaveLength(1);
   });
 
-  it('takes one as soon as that member says at a connection that it knows them', async () => {
+  it('accepts a learner as soon as that member reports support on connecting', async () => {
     const all = cluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (id === 'c3' ? undefined : new Counter()),
     });

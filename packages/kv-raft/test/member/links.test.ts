@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { cluster, turns } from '../support/test-cluster.js';
 
-it('a member tells since when another one is connected, or how it went', async () => {
+it('reports when a peer connected, or whether it is silent or has exited', async () => {
   const three = cluster();
   const { id, server } = await three.leader();
   const [one, other] = await three.followers();
@@ -31,7 +31,7 @@ it('a member tells since when another one is connected, or how it went', async (
   expect(other.server.backend.linkTo(id)).toBe(0);
 });
 
-it('a cluster that starts elects its first member without an election time-out', async () => {
+it('elects the lowest ID in a new cluster without waiting for an election timeout', async () => {
   const three = cluster();
 
   const leader = await three.leader();
@@ -40,7 +40,7 @@ it('a cluster that starts elects its first member without an election time-out',
   expect(three.clock.now()).toBeLessThan(500);
 });
 
-it('the next leader is elected at once when the process of the last one has ended', async () => {
+it("elects a new leader immediately when the leader's process exits", async () => {
   const three = cluster();
   const leader = await three.leader();
   const from = three.clock.now();
@@ -51,7 +51,7 @@ it('the next leader is elected at once when the process of the last one has ende
   expect(three.clock.now() - from).toBeLessThan(500);
 });
 
-it('a leader counts what its followers answer, and each connection that ends', async () => {
+it("counts each follower's successful replies and disconnects", async () => {
   const three = cluster();
   const leader = await three.leader();
   const [one] = await three.followers();

@@ -18,8 +18,8 @@ async function now<T>(promise: Promise<T>): Promise<T | 'open'> {
 
 const appended = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm: 0 } as const;
 
-describe('a request', () => {
-  it('ends with the first tick behind 5 seconds and two election time-outs', async () => {
+describe('a client request', () => {
+  it('times out at the first tick after five seconds plus two election timeouts', async () => {
     const member = new LoneMember({ strictReconfigCheck: false });
     const { backend } = member.server;
     const ends: string[] = [];
@@ -49,7 +49,7 @@ describe('a request', () => {
     ]);
   });
 
-  it('that a leader did not take waits for the next tick, or the next leader', async () => {
+  it('is resent at the next tick or to the next leader after a rejection', async () => {
     const member = new LoneMember();
     await member.follows();
     void member.server.backend.write(set('key'));
@@ -70,8 +70,8 @@ describe('a request', () => {
     expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
-  it.each(['this member', 'another one'])(
-    'that waits for a leader is handed over once when %s leads',
+  it.each(['this member', 'another member'])(
+    'is submitted only once when %s becomes leader while it waits',
     async (who) => {
       const member = new LoneMember();
       await member.follows();
@@ -97,7 +97,7 @@ describe('a request', () => {
     },
   );
 
-  it('is not answered by that of another member with the same number', async () => {
+  it("is not completed by another member's request with the same sequence number", async () => {
     const member = new LoneMember();
     await member.follows();
     const asked = member.server.backend.write(set('key'));
@@ -107,7 +107,7 @@ describe('a request', () => {
     expect(await now(asked)).toBe('open');
   });
 
-  it('fails when others say that this member was removed', async () => {
+  it('fails when a peer reports that this member was removed', async () => {
     const member = new LoneMember();
     const asked = member.server.backend.write(set('key'));
 
@@ -117,7 +117,7 @@ describe('a request', () => {
   });
 });
 
-describe('a request of another member gets its turn without a tick', () => {
+describe('a forwarded request on the leader', () => {
   async function leader(): Promise<LoneMember> {
     const member = new LoneMember();
     await member.leads();
@@ -126,7 +126,7 @@ describe('a request of another member gets its turn without a tick', () => {
     return member;
   }
 
-  it('a read', async () => {
+  it('is handled without waiting for a tick if it is a read', async () => {
     const member = await leader();
 
     member.server.onHostMessage('b2', { kind: 'readIndex', round: 7 });
@@ -137,18 +137,21 @@ describe('a request of another member gets its turn without a tick', () => {
     expect(member.take('readIndexAnswer')).toMatchObject([{ to: 'b2', round: 7 }]);
   });
 
-  it.each(['propose', 'handOn'] as const)('a command in %s', async (kind) => {
-    const member = await leader();
-    const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, set('key'));
+  it.each(['propose', 'handOn'] as const)(
+    'is handled without waiting for a tick if it is a %s message',
+    async (kind) => {
+      const member = await leader();
+      const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, set('key'));
 
-    member.server.onHostMessage('b2', { kind, commands: [command] });
-    await turns();
+      member.server.onHostMessage('b2', { kind, commands: [command] });
+      await turns();
 
-    const entries = member.take('append').flatMap((append) => append.entries);
-    expect(entries.map(({ data }) => data)).toContainEqual(command);
-  });
+      const entries = member.take('append').flatMap((append) => append.entries);
+      expect(entries.map(({ data }) => data)).toContainEqual(command);
+    },
+  );
 
-  it('a change of members', async () => {
+  it('is handled without waiting for a tick if it is a membership change', async () => {
     const member = await leader();
     const unknown = { kind: 'remove', id: 'd4', peerUrls: [], session: 9, sequence: 3 };
     const change = Buffer.from(JSON.stringify(unknown));
@@ -160,8 +163,8 @@ describe('a request of another member gets its turn without a tick', () => {
   });
 });
 
-describe('a leader', () => {
-  it('that is lost has no answer for the reads of others', async () => {
+describe('leadership', () => {
+  it('fails the ReadIndex requests of peers when the member steps down', async () => {
     const member = new LoneMember();
     await member.leads();
     member.server.onHostMessage('c3', { kind: 'readIndex', round: 9 });
@@ -175,7 +178,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('that is lost fails no read in the way of etcd before another one is known', async () => {
+  it('fails a v3 read in etcd mode only once a new leader is known', async () => {
     const member = new LoneMember({ failover: 'etcd' });
     await member.follows(5);
     await member.follows(6);
@@ -193,7 +196,7 @@ describe('a leader', () => {
     expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_LEADER_CHANGED' });
   });
 
-  it('that leads again counts anew what its followers answer', async () => {
+  it('resets the follower statistics on reelection', async () => {
     const member = new LoneMember();
     const counts = () => member.server.backend.followerStats().map((one) => one.counts.success);
     await member.leads(5);
@@ -207,7 +210,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('takes commands of the v3 API only when it has applied what members published before', async () => {
+  it('accepts v3 commands only after applying what members published in earlier terms', async () => {
     const member = new LoneMember({ v3: new Counter() });
     const { backend } = member.server;
     const ask = () => now(backend.writeV3(add(1)));
@@ -219,7 +222,7 @@ describe('a leader', () => {
     expect(await ask()).toBe('open');
   });
 
-  it('refuses them while a member is connected that does not', async () => {
+  it('rejects v3 commands while a v2-only peer is connected', async () => {
     const member = new LoneMember({ v3: new Counter() });
     const ask = () => now(member.server.backend.writeV3(add(1)));
     await member.leads();
@@ -235,7 +238,7 @@ describe('a leader', () => {
     expect(await ask()).toBe('open');
   });
 
-  it('refuses them when it lacks that API itself', async () => {
+  it('rejects v3 commands if the leader itself supports only v2', async () => {
     const member = new LoneMember();
     await member.leads();
     await member.up('b2', entryLevel.learners);
@@ -246,7 +249,7 @@ describe('a leader', () => {
     expect(outcome).toMatchObject({ ok: false, message: expect.stringContaining('a1') as string });
   });
 
-  it('that stops appends first what has gathered behind a slow disk', async () => {
+  it('appends the proposals batched during a slow write before a transfer', async () => {
     const member = new LoneMember();
     await member.leads();
     await member.hears({ ...appended, term: 6, index: 4 });
@@ -270,7 +273,7 @@ describe('a leader', () => {
   it.each([
     ['quick', 'b2'],
     ['etcd', 'c3'],
-  ] as const)('that stops in the %s way asks %s to lead', async (failover, next) => {
+  ] as const)('is transferred in %s mode to %s', async (failover, next) => {
     const member = new LoneMember({ failover });
     await member.up('c3');
     await member.clock.advance(10);
@@ -287,8 +290,8 @@ describe('a leader', () => {
   });
 });
 
-describe('a member that starts', () => {
-  it('leads at once when it is the only one, and is published then', async () => {
+describe('a starting member', () => {
+  it('becomes leader and publishes immediately if it is the only member', async () => {
     const one = cluster(['a1']);
     const { server } = one.member('a1');
     const before = server.backend.isPublished;
@@ -299,7 +302,7 @@ describe('a member that starts', () => {
     expect(server.clusterId).toBe('c1');
   });
 
-  it('publishes its name, and nothing else, as soon as it hears of a leader', async () => {
+  it('proposes only its own attributes once it knows a leader', async () => {
     const entries = [...firstMembers, { ...setEntry(4, 'key', 'x'), term: 5 }];
     const member = new LoneMember({}, entries, 4);
     await member.follows();
@@ -309,7 +312,7 @@ describe('a member that starts', () => {
     expect(sent).toEqual([expect.stringContaining('name-a1')]);
   });
 
-  it('asks for votes once, not at each tick', async () => {
+  it('campaigns early only once, not at every tick', async () => {
     const member = new LoneMember();
     await member.up('b2');
     const first = member.take('voteRequest').length;
@@ -322,7 +325,7 @@ describe('a member that starts', () => {
     expect(member.take('voteRequest')).toEqual([]);
   });
 
-  it('asks for none when it stops already', async () => {
+  it('does not campaign if it is already stopping', async () => {
     const member = new LoneMember();
     await member.server.handOver(100);
     await member.up('b2');
@@ -334,7 +337,7 @@ describe('a member that starts', () => {
     ['a large', 5 * 1024 * 1024, 0],
     ['a small', 100, 1],
   ])(
-    'from %s snapshot of %i bytes takes %i more for a few short entries',
+    'recovered from %s snapshot of %i bytes takes %i new snapshots after a few small entries',
     async (_, bytes, taken) => {
       const source = new Applier(nobody);
       for (const entry of firstMembers) source.apply(entry);
@@ -356,7 +359,7 @@ describe('a member that starts', () => {
   );
 });
 
-describe('a snapshot of the leader', () => {
+describe('a snapshot from the leader', () => {
   /** The snapshot contains the bootstrap members except for c3, and v3 data. */
   async function restores(member: LoneMember): Promise<void> {
     const source = new Applier(nobody, { v3: new Counter() });
@@ -369,7 +372,7 @@ describe('a snapshot of the leader', () => {
     await turns();
   }
 
-  it('changes the peers, and the members that are turned away', async () => {
+  it('updates the peers, the removed members and the required entry level', async () => {
     const member = new LoneMember({ v3: new Counter() });
     await member.follows();
     await restores(member);
@@ -378,7 +381,7 @@ describe('a snapshot of the leader', () => {
     expect([member.removed, member.levels]).toEqual([['c3'], [entryLevel.v3]]);
   });
 
-  it('may hold a write that had been sent: its fate is open when this member is removed', async () => {
+  it('makes the outcome of a sent write unknown if the member is then removed', async () => {
     const member = new LoneMember({ v3: new Counter() });
     await member.follows();
     const asked = member.server.backend.write(set('key'));
@@ -396,7 +399,7 @@ describe('a snapshot of the leader', () => {
     expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
   });
 
-  it('answers for a change that the leader refused for what this member did not know', async () => {
+  it('releases a deferred rejection of a membership change', async () => {
     const member = new LoneMember({ v3: new Counter(), strictReconfigCheck: false });
     await member.follows();
     const asked = member.server.backend.removeMember('c3');
@@ -413,8 +416,8 @@ describe('a snapshot of the leader', () => {
   });
 });
 
-describe('a disk that is found to have failed', () => {
-  it('ends the member, which says so once and votes no more', async () => {
+describe('a disk failure reported in the background', () => {
+  it('stops the member, which reports it once and no longer votes', async () => {
     const member = new LoneMember();
     const error = new Error('EIO');
     member.storage.reportFailure(error);
@@ -432,7 +435,7 @@ describe('a disk that is found to have failed', () => {
     expect(member.take('voteReply')).toEqual([]);
   });
 
-  it('is no news of a member that has ended', async () => {
+  it('is ignored after the member has closed', async () => {
     const member = new LoneMember();
     await member.server.close();
 
@@ -442,7 +445,7 @@ describe('a disk that is found to have failed', () => {
   });
 });
 
-it('a member that ends waits for a snapshot that is being written', async () => {
+it('close() waits for a snapshot that is being written', async () => {
   const member = new LoneMember({ snapshotCount: 3 });
   let goOn = (): void => undefined;
   member.storage.beforeSnapshot = () => new Promise((resolve) => (goOn = resolve));

@@ -9,14 +9,14 @@ const ids = ['a1', 'b2', 'c3'];
 const first = ids.map((id, i) => memberEntry(i + 1, id));
 
 it.each([
-  ['the first log', first, { term: 1, vote: undefined, commit: 3 }],
+  ['only the bootstrap entries', first, { term: 1, vote: undefined, commit: 3 }],
   [
-    'the first log, after it has voted for a member that did not know it',
+    'the bootstrap entries and a vote for a member that did not know it',
     first,
     { term: 9, vote: 'b2', commit: 3 },
   ],
-  ['nothing, as one that joins', [], { term: 0, vote: undefined, commit: 0 }],
-])('ends when it comes back with %s', async (_with, entries, hardState) => {
+  ['an empty log, like a joining member', [], { term: 0, vote: undefined, commit: 0 }],
+])('stops a known member that restarts with %s', async (_with, entries, hardState) => {
   const three = cluster(ids);
   await namesPublished(three, await three.leader());
   await three.kill('c3');
@@ -26,11 +26,11 @@ it.each([
     new MemoryStorage({ clusterId: 'c1', memberId: 'c3' }, entries, hardState),
   );
 
-  const error = await three.until('the end of the member', () => empty.fatal[0]);
+  const error = await three.until('a fatal error', () => empty.fatal[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
-it('is known to a member that has its publication in the log, and has applied nothing yet', async () => {
+it("detects lost data through a peer that has not applied the member's publish entry yet", async () => {
   const three = cluster(ids);
   const [behind, lost] = await three.followers();
   behind.storage.hold();
@@ -41,11 +41,11 @@ it('is known to a member that has its publication in the log, and has applied no
 
   const empty = three.start(lost.id);
 
-  const error = await three.until('the end of the member', () => empty.fatal[0]);
+  const error = await three.until('a fatal error', () => empty.fatal[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
-it('goes on when it has its data, whatever it is told', async () => {
+it('keeps running a restarted member that still has its data', async () => {
   const three = cluster(ids);
   const leader = await three.leader();
   await namesPublished(three, leader);

@@ -73,14 +73,24 @@ async function made(facts: Facts = {}) {
   return { clock, asked, applier, backend };
 }
 
-describe('the state that was there at start', () => {
+describe('MemberBackend.caughtUp', () => {
   const times = [0, electionMs - 1, electionMs];
   it.each([
-    ['all of it', 5, ['a1', 'b2'], [true, true, true]],
-    ['what is known to be committed', 4, ['a1', 'b2'], [false, false, true]],
-    ['what is committed, alone', 4, ['a1'], [false, false, false]],
-    ['less than that', 2, ['a1', 'b2'], [false, false, false]],
-  ])('is there with %s applied, at times', async (_what, applied, members, caughtUp) => {
+    ['is true once the whole recovered log is applied', 5, ['a1', 'b2'], [true, true, true]],
+    [
+      'is true after an election timeout if the committed entries are applied',
+      4,
+      ['a1', 'b2'],
+      [false, false, true],
+    ],
+    [
+      'stays false for a sole member until the whole log is applied',
+      4,
+      ['a1'],
+      [false, false, false],
+    ],
+    ['stays false while committed entries are unapplied', 2, ['a1', 'b2'], [false, false, false]],
+  ])('%s', async (_what, applied, members, caughtUp) => {
     const { clock, applier, backend } = await made({ members });
     for (let i = members.length + 1; i <= applied; i += 1) {
       applier.apply({ ...entry(i, 1), kind: 'noop', data: Buffer.of() } as never);
@@ -95,7 +105,7 @@ describe('the state that was there at start', () => {
     expect(seen).toEqual(caughtUp);
   });
 
-  it('is there when there was none', async () => {
+  it('is true if the recovered log is empty', async () => {
     const recovered = { identity, hardState: hard(0), entries: [] };
 
     const { backend } = await made({ members: [], options: { recovered } });
@@ -104,20 +114,20 @@ describe('the state that was there at start', () => {
   });
 });
 
-describe('a request', () => {
+describe('MemberBackend requests', () => {
   const answer = { ok: true, event: {} };
   const refused = { ok: false, failure: 'E_RAFT_TIMEOUT' } as const;
 
   it.each([
-    ['its result', { ok: true, answer }, answer, { ok: true, answer }],
+    ['the result of a write', { ok: true, answer }, answer, { ok: true, answer }],
     [
-      'a failure where there is none',
+      'E_RAFT_CANCELLED for a v2 write without a result',
       { ok: true, answer: undefined },
       { ok: false, failure: 'E_RAFT_CANCELLED' },
       { ok: true, answer: undefined },
     ],
-    ['its failure', refused, refused, refused],
-  ] as const)('ends with %s', async (_what, outcome, ofV2, ofV3) => {
+    ['the failure of a write', refused, refused, refused],
+  ] as const)('returns %s', async (_what, outcome, ofV2, ofV3) => {
     const { asked, backend } = await made({ outcome });
 
     expect(await backend.write(set('key'))).toEqual(ofV2);
@@ -130,7 +140,7 @@ describe('a request', () => {
     ]);
   });
 
-  it('is refused at once on a full disk', async () => {
+  it('rejects writes immediately while the disk is full', async () => {
     const { asked, backend } = await made({ diskFull: true });
 
     const outcomes = [await backend.write(set('key')), await backend.writeV3(add(1))];
@@ -147,7 +157,7 @@ describe('a request', () => {
       { ok: true },
       [['propose', { kind: 'barrier' }], 'schedule', ['propose', { kind: 'barrier' }], 'schedule'],
     ],
-  ] as const)('that reads goes by the %s: %o', async (quorumRead, read, ways) => {
+  ] as const)('serves read barriers with quorumRead=%s: %o', async (quorumRead, read, ways) => {
     const { asked, backend } = await made({ options: { quorumRead }, read });
 
     const outcomes = [await backend.readBarrier(), await backend.readBarrierV3()];
@@ -156,7 +166,7 @@ describe('a request', () => {
     expect(asked).toEqual(ways);
   });
 
-  it('for other members goes to the rules of changes, with sorted URLs', async () => {
+  it('submits membership changes with sorted URLs', async () => {
     const { clock, asked, backend } = await made();
     const urls = ['http://y:1', 'http://x:1'];
     const peerUrls = [...urls].sort();
@@ -181,7 +191,7 @@ describe('a request', () => {
   });
 });
 
-it('leadership is handed over within an election time-out, or stays', async () => {
+it('moveLeader gives up after one election timeout', async () => {
   const core = { role: 'leader', transferLeadership: () => ({ ok: true }) } as Partial<Status>;
   const { clock, asked, backend } = await made({ core });
   void backend.moveLeader('b2').then((moved) => asked.push(moved));
@@ -192,8 +202,8 @@ it('leadership is handed over within an election time-out, or stays', async () =
   expect(asked).toEqual(['schedule', false]);
 });
 
-describe('a member tells', () => {
-  it('who it is, who leads, and what the cluster has', async () => {
+describe('MemberBackend status', () => {
+  it('reports its identity, the leader and the cluster state', async () => {
     const { applier, asked, backend } = await made();
 
     backend.setLogLevel('debug');
@@ -215,7 +225,7 @@ describe('a member tells', () => {
     ]);
   });
 
-  it('its version, and that nobody leads', async () => {
+  it('reports a configured version, and no leader if there is none', async () => {
     const { backend } = await made({ options: { version: '3.6.14' }, core: { leader: undefined } });
 
     expect([backend.versions.server, backend.leader()]).toEqual(['3.6.14', undefined]);
@@ -223,10 +233,10 @@ describe('a member tells', () => {
 
   it.each([
     ['with a leader', 'follower', 'b2', undefined, 0, 'follower'],
-    ['without one', 'preCandidate', undefined, 30, 20, 'follower'],
+    ['without a leader', 'preCandidate', undefined, 30, 20, 'follower'],
     ['as a candidate', 'candidate', undefined, 50, 0, 'candidate'],
   ] as const)(
-    'how it stands %s',
+    'reports the Raft state %s',
     async (_how, role, leader, leaderlessSince, leaderlessMs, told) => {
       const { backend } = await made({ core: { role, leader }, leadership: { leaderlessSince } });
 
@@ -241,7 +251,7 @@ describe('a member tells', () => {
     },
   );
 
-  it('its figures since it started', async () => {
+  it('reports statistics and counters', async () => {
     const status = { role: 'leader', learners: [], progress: new Map(), id: 'a1', term: 3 };
     const core = { status: () => status } as Partial<Status>;
     const { clock, backend } = await made({ core });

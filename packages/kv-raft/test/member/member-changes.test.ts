@@ -141,14 +141,14 @@ const request = (sequence: number, id = 'd4'): ChangeRequest => ({
   sequence,
 });
 
-describe('a leader', () => {
+describe('MemberChanges on the leader', () => {
   it.each([
     ['add', 'd4', 'update d4', { name: '' }],
     ['update', 'b2', 'update b2', { name: 'name-b2', peerUrls: ['http://new'] }],
     ['remove', 'b2', 'remove b2', { name: '', clientUrls: [] }],
     ['addLearner', 'd4', 'addLearner d4', { isLearner: true }],
     ['promote', 'l3', 'add l3', { name: 'name-l3' }],
-  ] as const)('proposes to %s %s by the entry "%s"', async (kind, id, entry, member) => {
+  ] as const)('proposes %s of %s as the entry "%s"', async (kind, id, entry, member) => {
     const setup = new Setup({ learner: kind === 'promote' });
     const outcomes = setup.ask(kind, id, ['http://new']);
     const asked = setup.turnsAsked;
@@ -161,7 +161,7 @@ describe('a leader', () => {
     expect(outcomes[0]?.ok === true && outcomes[0].member.isLearner).toBe(isLearner);
   });
 
-  it('holds a change until the core can take it, and no copy of it', async () => {
+  it('queues changes until the core accepts them, and ignores duplicates', async () => {
     const setup = new Setup();
     const answers: MemberRefusal[] = [];
     const answer = (of: MemberRefusal): void => void answers.push(of);
@@ -179,7 +179,7 @@ describe('a leader', () => {
     expect(answers).toEqual([]);
   });
 
-  it('holds 64 changes, and asks for a turn when one is applied', () => {
+  it('queues at most 64 changes, and schedules an iteration when a change is applied', () => {
     const setup = new Setup();
     const answers: MemberRefusal[] = [];
     for (let i = 1; i <= 65; i += 1) setup.changes.take(request(i), (of) => answers.push(of));
@@ -191,7 +191,7 @@ describe('a leader', () => {
   });
 
   it.each(['flush', 'resend'] as const)(
-    'that is none any more drops what it held: %s',
+    'drops queued changes on %s after losing leadership',
     async (how) => {
       const setup = new Setup();
       setup.core.refuses = 'change-pending';
@@ -206,7 +206,7 @@ describe('a leader', () => {
     },
   );
 
-  it('refuses what the members or the core do not allow', async () => {
+  it('rejects changes that the membership, the feature gate or the core does not allow', async () => {
     const setup = new Setup();
     const known = setup.ask('add', 'b2');
     setup.tooEarly = 'not yet';
@@ -223,14 +223,14 @@ describe('a leader', () => {
     expect(last).toEqual(refusal({ kind: 'unsafe', reason }));
   });
 
-  it.each([1, 2])('takes a second learner where there may be %i', async (learnersMax) => {
+  it.each([1, 2])('accepts a second learner only within learnersMax=%i', async (learnersMax) => {
     const setup = new Setup({ learner: true, learnersMax });
     setup.ask('addLearner', 'd4');
 
     expect(await setup.turn()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
   });
 
-  it('counts a member that was announced when it is connected', async () => {
+  it('makes an announced member a voter once it connects', async () => {
     const setup = new Setup({ learner: true });
     setup.connected.add('b2').add('l3');
     setup.apply('update', 'd4');
@@ -249,17 +249,20 @@ describe('a leader', () => {
     ]);
   });
 
-  it.each([true, false])('with the strict check (%s) judges by who has started', async (strict) => {
-    const setup = new Setup({ strict });
-    setup.apply('add', 'c3');
-    const answers: string[] = [];
-    setup.changes.take(request(1), ({ kind }) => answers.push(kind));
+  it.each([true, false])(
+    'checks for enough started members only in strict mode (strict: %s)',
+    async (strict) => {
+      const setup = new Setup({ strict });
+      setup.apply('add', 'c3');
+      const answers: string[] = [];
+      setup.changes.take(request(1), ({ kind }) => answers.push(kind));
 
-    expect(await setup.turn()).toEqual(strict ? [] : ['update d4']);
-    expect(answers).toEqual(strict ? ['unsafe'] : []);
-  });
+      expect(await setup.turn()).toEqual(strict ? [] : ['update d4']);
+      expect(answers).toEqual(strict ? ['unsafe'] : []);
+    },
+  );
 
-  it('promotes no learner that lacks much of the log', async () => {
+  it('does not promote a lagging learner', async () => {
     const setup = new Setup({ learner: true });
     setup.match = 8;
     const outcomes = setup.ask('promote', 'l3');
@@ -269,8 +272,8 @@ describe('a leader', () => {
   });
 });
 
-describe('a follower', () => {
-  it('asks the leader once, as soon as it can, and the next one again', async () => {
+describe('MemberChanges on a follower', () => {
+  it('sends a change once the leader is reachable, and again only after resend()', async () => {
     const setup = new Setup();
     setup.follow(undefined);
     setup.ask('add', 'd4');
@@ -289,7 +292,7 @@ describe('a follower', () => {
     expect(setup.sent).toEqual(['b2: add d4']);
   });
 
-  it('asks for no learner where the leader does not know them', async () => {
+  it('rejects learner changes if the leader does not support them', async () => {
     const setup = new Setup({ learner: true });
     setup.follow('b2');
     setup.leaderKnowsLearners = false;
@@ -302,7 +305,7 @@ describe('a follower', () => {
     expect(setup.sent).toEqual(['b2: add d4']);
   });
 
-  it('asks no more for what has an outcome', async () => {
+  it('does not resend changes that have finished', async () => {
     const setup = new Setup();
     setup.follow('b2');
     for (const id of ['d4', 'e5', 'f6', 'g7']) setup.ask('add', id);
@@ -317,7 +320,7 @@ describe('a follower', () => {
     expect(setup.sent).toEqual(['b2: add e5', 'b2: add g7']);
   });
 
-  it('says at once that a member was removed, and asks nobody', async () => {
+  it('rejects a change to a removed member locally', async () => {
     const setup = new Setup();
     setup.apply('remove', 'b2');
     const outcomes = setup.ask('update', 'b2');
@@ -327,7 +330,7 @@ describe('a follower', () => {
     expect(setup.turnsAsked).toBe(0);
   });
 
-  it('with the strict check refuses what it has too few connections for, or too few that have started', async () => {
+  it('rejects a change in strict mode if too few members are connected or started', async () => {
     const setup = new Setup({ strict: true });
     const add = setup.ask('add', 'd4');
     setup.apply('add', 'c3');
@@ -338,11 +341,11 @@ describe('a follower', () => {
     expect(another).toMatchObject([{ ok: false, refusal: { kind: 'unsafe' } }]);
     Object.assign(setup.held, { b2: 9_000, c3: 9_000 });
     setup.ask('add', 'd4');
-    expect(setup.turnsAsked, 'the leader may know that they have').toBe(1);
+    expect(setup.turnsAsked, 'the leader may know that they have started').toBe(1);
   });
 });
 
-describe('a refusal of the leader', () => {
+describe('a rejection from the leader', () => {
   async function refused(
     [kind, id]: readonly [ChangeKind, string],
     of: MemberRefusal,
@@ -366,7 +369,7 @@ describe('a refusal of the leader', () => {
     ['update', 'd4', { kind: 'peer-url-exists' }, true],
     ['promote', 'b2', { kind: 'learner', problem: 'votes-already' }, false],
     ['promote', 'l3', { kind: 'learner', problem: 'not-ready' }, false],
-  ])('to %s %s is told at once: %o, asked again: %s', async (kind, id, of, isResent) => {
+  ])('is delivered immediately for %s of %s: %o (resent: %s)', async (kind, id, of, isResent) => {
     const { outcomes } = await refused([kind, id], of, isResent);
 
     expect(outcomes).toEqual(refusal(of));
@@ -377,19 +380,22 @@ describe('a refusal of the leader', () => {
     ['promote', 'l3', { kind: 'learner', problem: 'votes-already' }, 'add'],
     ['add', 'd4', exists, 'update'],
     ['addLearner', 'd4', { kind: 'peer-url-exists' }, 'addLearner'],
-  ])('to %s %s for %o waits until this member has applied why', async (kind, id, of, why) => {
-    const { setup, outcomes, early } = await refused([kind, id], of, true);
-    setup.apply('update', 'a1');
-    await turns(1);
-    early.push(...outcomes);
-    setup.apply(why, id);
-    await turns(1);
+  ])(
+    'is deferred for %s of %s (%o) until its cause is applied locally',
+    async (kind, id, of, why) => {
+      const { setup, outcomes, early } = await refused([kind, id], of, true);
+      setup.apply('update', 'a1');
+      await turns(1);
+      early.push(...outcomes);
+      setup.apply(why, id);
+      await turns(1);
 
-    expect(early).toEqual([]);
-    expect(outcomes).toEqual(refusal(of));
-  });
+      expect(early).toEqual([]);
+      expect(outcomes).toEqual(refusal(of));
+    },
+  );
 
-  it('waits for a snapshot that holds why, too', async () => {
+  it('is also released by a snapshot that contains its cause', async () => {
     const { setup, outcomes } = await refused(['update', 'b2'], { kind: 'removed' });
     const { members } = setup.applier;
     members.applyChange({
@@ -403,7 +409,7 @@ describe('a refusal of the leader', () => {
     expect(outcomes).toEqual(refusal({ kind: 'removed' }));
   });
 
-  it('of a copy is none when the first one is applied here', async () => {
+  it('is ignored for a resent change whose first copy is applied', async () => {
     const { setup, outcomes } = await refused(['add', 'd4'], exists, true);
     setup.apply('update', 'd4', 1);
     await turns(1);
@@ -411,7 +417,7 @@ describe('a refusal of the leader', () => {
     expect(outcomes).toMatchObject([{ ok: true, member: { id: 'd4' } }]);
   });
 
-  it('that waits is told when time is over', async () => {
+  it('is delivered on timeout if it is still deferred', async () => {
     const { setup, outcomes } = await refused(['update', 'b2'], { kind: 'removed' });
     await setup.clock.advance(7_000);
     setup.changes.expire();
@@ -421,8 +427,8 @@ describe('a refusal of the leader', () => {
   });
 });
 
-describe('a change without an answer', () => {
-  it('ends with its time, and not before', async () => {
+describe('a pending change', () => {
+  it('times out exactly at its deadline', async () => {
     const setup = new Setup();
     setup.follow('b2');
     await setup.clock.advance(1_000);
@@ -437,10 +443,10 @@ describe('a change without an answer', () => {
 
     expect(early).toEqual([]);
     expect(outcomes).toEqual(refusal(timeOut));
-    expect(setup.sent, 'it is asked for no more').toEqual([]);
+    expect(setup.sent, 'the change is no longer sent').toEqual([]);
   });
 
-  it('ends with the member', async () => {
+  it('fails when the member stops', async () => {
     const setup = new Setup();
     const outcomes = [setup.ask('add', 'd4'), setup.ask('remove', 'b2')];
     setup.changes.failAll('E_RAFT_STOPPED');
@@ -450,7 +456,7 @@ describe('a change without an answer', () => {
     expect(outcomes).toEqual([stopped, stopped]);
   });
 
-  it('is not the one of another life with the same number', async () => {
+  it('is not completed by a change from another session with the same sequence number', async () => {
     const setup = new Setup();
     setup.follow('b2');
     const outcomes = setup.ask('add', 'd4');

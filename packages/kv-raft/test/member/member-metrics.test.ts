@@ -26,7 +26,7 @@ const families = {
   etcd_network_peer_received_bytes_total: undefined,
 };
 
-it('each figure has its names, a value at once where etcd has one, and buckets that fit it', () => {
+it("renders each metric with etcd's names, initial value and bucket range", () => {
   const metrics = new MemberMetrics();
   const { walFsyncs, snapshotSaves, proposals, messagesSent } = metrics;
   for (const durations of [walFsyncs, snapshotSaves, proposals, messagesSent]) durations.add(3);

@@ -4,8 +4,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { withMemberNames } from '../../src/member/member-names.js';
 import { startSingleMember } from '../support/member.js';
 
-describe('a log line that names a member', () => {
-  it('has its id alone until its name is known, then both', () => {
+describe('withMemberNames', () => {
+  it('logs only the ID until the name is known, and then both', () => {
     const names = new Map<unknown, string>([
       ['a1', ''],
       [7, 'no member'],
@@ -31,7 +31,7 @@ describe('a log line that names a member', () => {
     ]);
   });
 
-  it('says by name who leads, from the first election on', async () => {
+  it('names the leader from the first election on', async () => {
     const member = await startSingleMember();
     onTestFinished(() => member[Symbol.asyncDispose]());
 

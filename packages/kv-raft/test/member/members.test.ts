@@ -32,7 +32,7 @@ class Setup {
 
   read(path: string): string | undefined {
     const result = this.store.get(path, { recursive: false, sorted: false });
-    return result.ok ? (result.event.node.value ?? 'a folder') : undefined;
+    return result.ok ? (result.event.node.value ?? 'a directory') : undefined;
   }
 
   raft(id: string): unknown {
@@ -40,8 +40,8 @@ class Setup {
   }
 }
 
-describe('members', () => {
-  it('are in the order of their ids as numbers', () => {
+describe('Members', () => {
+  it('sorts members by numeric ID', () => {
     const setup = new Setup().change('add', '10').change('add', 'a');
     const before = setup.members.list().map(({ id }) => id);
     setup.change('add', '9');
@@ -51,7 +51,7 @@ describe('members', () => {
     expect(setup.raft('9')).toEqual({ peerURLs: ['http://9:2380'] });
   });
 
-  it('keep their address when they begin to vote, and go on learning when they move', () => {
+  it('keeps the URLs on promotion, and the learner flag on an update', () => {
     const setup = new Setup().change('addLearner', 'a1').change('update', 'a1', 'http://moved');
     const moved = [setup.members.get('a1')?.isLearner, setup.raft('a1')];
     setup.change('add', 'a1', 'http://old');
@@ -62,14 +62,14 @@ describe('members', () => {
 
     expect(moved).toEqual([true, { peerURLs: ['http://moved'], isLearner: true }]);
     expect(votes).toEqual([undefined, { peerURLs: ['http://moved'] }]);
-    expect(setup.store.index, 'no change for clients').toBe(index);
+    expect(setup.store.index, 'adding an existing member does not write to the store').toBe(index);
     expect([setup.raft('a1'), setup.raft('b2')]).toEqual([
       { peerURLs: ['http://moved'] },
       { peerURLs: ['http://b2:2380'] },
     ]);
   });
 
-  it('leave a mark when they are removed, and nothing else', () => {
+  it('leaves only a tombstone for a removed member', () => {
     const setup = new Setup().change('add', 'a1');
     setup.publish('a1', 3);
     setup.change('remove', 'a1');
@@ -82,7 +82,7 @@ describe('members', () => {
     ]);
   });
 
-  it('tell what they understand when they have started, and older ones nothing of it', () => {
+  it('reads published capabilities, with defaults for a v2-only member', () => {
     const setup = new Setup().change('add', 'a1').change('add', 'b2');
     const before = [setup.members.understands('a1'), setup.members.levelOf('a1')];
     setup.publish('a1', 2);
@@ -96,23 +96,26 @@ describe('members', () => {
     expect(setup.read(attributesPath('b2'))).toBe('{"name":"name-b2","clientURLs":["http://c"]}');
   });
 
-  it.each(['null', '5', 'no JSON'])('may have published what says nothing: %s', (value) => {
-    const setup = new Setup().change('add', 'a1');
-    setup.store.apply({
-      kind: 'set',
-      path: attributesPath('a1'),
-      value,
-      dir: false,
-      expiration: undefined,
-      refresh: false,
-    });
-    setup.members.reload();
+  it.each(['null', '5', 'no JSON'])(
+    'tolerates published attributes that are not an object: %s',
+    (value) => {
+      const setup = new Setup().change('add', 'a1');
+      setup.store.apply({
+        kind: 'set',
+        path: attributesPath('a1'),
+        value,
+        dir: false,
+        expiration: undefined,
+        refresh: false,
+      });
+      setup.members.reload();
 
-    expect(setup.members.get('a1')).toMatchObject({ name: '', clientUrls: [] });
-  });
+      expect(setup.members.get('a1')).toMatchObject({ name: '', clientUrls: [] });
+    },
+  );
 });
 
-it('the version of the cluster is read with the members', () => {
+it('reads the cluster version on reload', () => {
   const { members, store } = new Setup();
   store.apply(clusterVersionCommand('3.6.0'));
   members.reload();
@@ -123,6 +126,6 @@ it('the version of the cluster is read with the members', () => {
 it.each([
   ['{}', { peerUrls: [], session: 0, sequence: 0 }],
   ['{"peerUrls":["a"],"session":5,"sequence":6}', { peerUrls: ['a'], session: 5, sequence: 6 }],
-])('the context of a change %s is read as %o', (text, context) => {
+])('decodes the change context %s as %o', (text, context) => {
   expect(decodeChangeContext(Buffer.from(text))).toEqual(context);
 });

@@ -10,8 +10,8 @@ import { MemorySnapshots } from '../support/memory-snapshots.js';
 import { MemoryStorage } from '../support/memory-storage.js';
 import { cluster, takesChanges, set, turns } from '../support/test-cluster.js';
 
-describe('membership', () => {
-  it('changes through any member, one at a time, and every member knows', async () => {
+describe('membership changes', () => {
+  it('adds a member through a follower, and all members see it', async () => {
     const three = cluster();
     const [follower] = await three.followers();
     await takesChanges(three, follower);
@@ -19,7 +19,7 @@ describe('membership', () => {
     const outcome = await three.outcome(follower.server.backend.addMember(['http://d4:2380']));
 
     expect(outcome).toMatchObject({ ok: true, member: { peerUrls: ['http://d4:2380'], name: '' } });
-    await three.outcome(three.write(follower, 'behind it'));
+    await three.outcome(three.write(follower, 'later'));
     for (const { server } of three.members.values()) {
       expect(server.backend.members().map(({ peerUrls }) => peerUrls[0])).toContain(
         'http://d4:2380',
@@ -27,7 +27,7 @@ describe('membership', () => {
     }
   });
 
-  it('counts a new member when it is there: one that never comes stops nobody and can be taken back', async () => {
+  it('keeps working if an added member never starts, and can update and remove it', async () => {
     const one = cluster(['a1']);
     const alone = await one.leader();
     await takesChanges(one, alone);
@@ -44,7 +44,7 @@ describe('membership', () => {
     expect(alone.server.backend.members()).toHaveLength(1);
   });
 
-  it('counts a new member from when it is connected, also after a restart and a snapshot', async () => {
+  it('counts a new member toward quorum once it connects, even after a snapshot and a restart', async () => {
     const one = cluster(['a1'], { snapshotCount: 5 });
     const first = await one.leader();
     await takesChanges(one, first);
@@ -58,7 +58,7 @@ describe('membership', () => {
     const nothing = { term: 0, vote: undefined, commit: 0 };
     const disk = new MemoryStorage({ clusterId: 'c1', memberId: id }, [], nothing);
     const newcomer = one.start(id, disk);
-    await one.until('the newcomer has everything', () => one.value(newcomer, 'restarted'));
+    await one.until('the new member to catch up', () => one.value(newcomer, 'restarted'));
     await one.kill(id);
     const unanswered = await one.outcome(one.write(alone, 'k'));
 
@@ -66,7 +66,7 @@ describe('membership', () => {
     expect(unanswered.ok).toBe(false);
   });
 
-  it('is judged by the leader, not by a member that has not heard of a member yet', async () => {
+  it('validates on the leader, not on a follower that has not seen the member yet', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [behind] = await three.followers();
@@ -85,7 +85,7 @@ describe('membership', () => {
     expect(behind.server.backend.isRemoved(id)).toBe(true);
   });
 
-  it('is judged by what the change before it has made of the members', async () => {
+  it('validates a change against the result of the previous change', async () => {
     const three = cluster();
     const leader = await three.leader();
     await takesChanges(three, leader);
@@ -106,7 +106,7 @@ describe('membership', () => {
     expect(leader.server.backend.members()).toHaveLength(4);
   });
 
-  it('waits while a new leader restores a snapshot: who was removed meanwhile is not counted again', async () => {
+  it('does not re-add a removed member while a new leader is restoring a snapshot', async () => {
     const ids = ['a1', 'b2', 'c3', 'd4', 'e5'];
     const five = cluster(ids, { snapshotCount: 5, keptEntries: 1 });
     const leader = await five.leader();
@@ -121,7 +121,7 @@ describe('membership', () => {
     await five.outcome(leader.server.backend.removeMember('c3'));
     for (let i = 0; i < 10; i += 1) await five.outcome(five.write(leader, `k${i}`));
     five.network.drops = () => false;
-    await five.until('the snapshot and what follows', () =>
+    await five.until('the snapshot and the entries after it', () =>
       behind.server.backend.raft.commitIndex === leader.server.backend.raft.commitIndex
         ? true
         : undefined,
@@ -142,7 +142,7 @@ describe('membership', () => {
     expect(Object.keys(progress as object).sort()).toEqual(['a1', 'd4', 'e5']);
   });
 
-  it('waits while a leader applies a long command: who was removed behind it is not counted again', async () => {
+  it('does not re-add a removed member while the leader is applying a long command', async () => {
     const three = cluster(['a1', 'b2', 'c3'], { makeV3: () => new Counter() });
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -152,7 +152,7 @@ describe('membership', () => {
     await turns(10);
     const removed = leader.server.backend.removeMember(follower.id);
     const outcomes = await three.outcome(Promise.all([long, removed]));
-    await three.outcome(three.write(leader, 'behind it'));
+    await three.outcome(three.write(leader, 'later'));
 
     expect(outcomes).toMatchObject([{ ok: true }, { ok: true }]);
     expect(leader.server.backend.members().map(({ id }) => id)).not.toContain(follower.id);
@@ -160,7 +160,7 @@ describe('membership', () => {
     expect(Object.keys(progress as object)).not.toContain(follower.id);
   });
 
-  it('keeps the peers it began with until its log knows it: those there may be gone', async () => {
+  it("keeps a joining member's seed peers until its log includes it", async () => {
     const entries = ['a1', 'b2'].map((id, i) => memberEntry(i + 1, id));
     const identity = { clusterId: 'c1', memberId: 'e5' };
     const storage = new MemoryStorage(identity, entries, hard(1, entries.length));
@@ -185,7 +185,7 @@ describe('membership', () => {
     ]);
   });
 
-  it('tells a removed member, which fails what it was asked for', async () => {
+  it('notifies a removed member of its removal', async () => {
     const three = cluster();
     const leader = await three.leader();
     const [follower] = await three.followers();
@@ -200,7 +200,7 @@ describe('membership', () => {
   });
 
   it.each(['a follower', 'the leader'])(
-    'of %s under load: each of its writes is applied, or told to have never happened',
+    'removes %s under load, and each of its writes is applied or reported as not applied',
     async (who) => {
       const three = cluster();
       const leader = await three.leader();
@@ -243,9 +243,9 @@ describe('membership', () => {
   );
 
   it.each([
-    ['an address that is taken', ['http://b2:2380'], { kind: 'peer-url-exists' }],
+    ['a peer URL that is in use', ['http://b2:2380'], { kind: 'peer-url-exists' }],
     ['too few started members', ['http://d4:2380'], { kind: 'unsafe' }],
-  ])('is refused for %s', async (_what, urls, refusal) => {
+  ])('rejects an addition because of %s', async (_what, urls, refusal) => {
     const isUnsafe = refusal.kind === 'unsafe';
     // With empty names, none of the three members counts as started.
     const three = cluster(['a1', 'b2', 'c3'], isUnsafe ? { name: '' } : {});

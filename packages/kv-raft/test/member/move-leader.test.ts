@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { cluster } from '../support/test-cluster.js';
 
-it('the leader lets a member lead that is asked for, and nobody else can', async () => {
+it('moveLeader succeeds on the leader and fails on a follower', async () => {
   const three = cluster();
   const leader = await three.leader();
   const [target, other] = await three.followers();

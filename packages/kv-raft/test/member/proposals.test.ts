@@ -33,8 +33,8 @@ function taken(proposals: Proposals): { sequence: number; low: number }[] {
   });
 }
 
-describe('requests without an answer', () => {
-  it('carry the mark below which everything of this session has been answered', () => {
+describe('Proposals', () => {
+  it('tags each proposal with the lowest pending sequence number', () => {
     const { proposals } = make();
     for (const key of ['a', 'b', 'c']) void proposals.add(set(key));
     proposals.settle(1, undefined);
@@ -47,7 +47,7 @@ describe('requests without an answer', () => {
     ]);
   });
 
-  it('leave numbers for what is no command', () => {
+  it('allocates sequence numbers for requests that are not commands', () => {
     const { proposals } = make();
     void proposals.add(set('a'));
     const taking = proposals.takeSequence();
@@ -67,7 +67,7 @@ describe('requests without an answer', () => {
     ]);
   });
 
-  it('are handed over once, and all again when another leader appears', () => {
+  it('hands out each proposal once, and all of them again after requeueAll()', () => {
     const { proposals } = make();
     void proposals.add(set('a'));
     void proposals.add(set('b'));
@@ -82,7 +82,7 @@ describe('requests without an answer', () => {
     expect(again).toEqual(first);
   });
 
-  it('are handed over again when nothing was heard of them for a while', async () => {
+  it('requeues proposals after resendMs without a response', async () => {
     const { clock, proposals } = make();
     await clock.advance(5_000);
     void proposals.add(set('a'));
@@ -99,7 +99,7 @@ describe('requests without an answer', () => {
     expect(taken(proposals).map(({ sequence }) => sequence)).toEqual([1, 2]);
   });
 
-  it('stay answered, whatever is heard of them later', async () => {
+  it('ignores events for a proposal that has finished', async () => {
     const { proposals } = make();
     const asked = proposals.add(set('a'));
     proposals.settle(1, 7);
@@ -111,7 +111,7 @@ describe('requests without an answer', () => {
     expect([proposals.size, taken(proposals)]).toEqual([0, []]);
   });
 
-  it('end with their time, for the reason that is found then', async () => {
+  it('times out a proposal with the failure that the callback chooses', async () => {
     const { clock, proposals } = make();
     const asked = proposals.add(set('a'));
     taken(proposals);
@@ -130,7 +130,7 @@ describe('requests without an answer', () => {
     expect(told).toMatchObject([{ startedAt: 0, sentAt: 0 }]);
   });
 
-  it('go nowhere any more when they are lost, but may still be applied', async () => {
+  it('never sends dropped proposals, but still completes one that was sent earlier', async () => {
     const { clock, proposals } = make({ resendMs: Infinity });
     const sent = proposals.add(set('sent'));
     taken(proposals);
@@ -148,7 +148,7 @@ describe('requests without an answer', () => {
     expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT' });
   });
 
-  it('that no leader could be found for wait as long as others and leave nothing behind', async () => {
+  it('times out proposals that were never sent, and empties the queue', async () => {
     const { clock, proposals } = make();
     const asked = Array.from({ length: 100 }, () => proposals.add(set('a')));
 
@@ -163,12 +163,10 @@ describe('requests without an answer', () => {
       failure: 'E_RAFT_TIMEOUT',
     });
     expect(proposals.size).toBe(0);
-    expect(proposals.hasQueued, 'their bytes are not kept for a leader that may never come').toBe(
-      false,
-    );
+    expect(proposals.hasQueued, 'the queue does not retain expired proposals').toBe(false);
   });
 
-  it('above the limit of bytes are refused, and there is room again after answers', async () => {
+  it('rejects proposals above the byte limit until others finish', async () => {
     const { proposals } = make({ pendingBytesMax: 1_000 });
     const first = proposals.add(set('a', 'x'.repeat(2_000)));
 
@@ -182,8 +180,8 @@ describe('requests without an answer', () => {
   });
 
   it.each([
-    ['are refused above it by one byte', 1],
-    ['have all of it', 0],
+    ['rejects a proposal one byte above the limit', 1],
+    ['accepts a proposal exactly at the limit', 0],
   ])('%s', async (_what, less) => {
     const large = set('b', 'x'.repeat(100));
     const bytes = encodeRequest({ session: 5, sequence: 2, low: 1 }, large).length;
@@ -199,7 +197,7 @@ describe('requests without an answer', () => {
     expect(next === 'open').toBe(less === 0);
   });
 
-  it('count in the metrics by how they end, with how long it took', async () => {
+  it('records the duration of successes and the number of failures', async () => {
     const clock = new ManualClock();
     const metrics = new MemberMetrics();
     const limits = { timeoutMs: 7_000, resendMs: 2_000, pendingBytesMax: 1e6 };
@@ -217,7 +215,7 @@ describe('requests without an answer', () => {
     expect(lines).toContain('etcd_server_proposals_failed_total 2');
   });
 
-  it('are refused by a full leader only if no earlier copy can still be applied', async () => {
+  it('rejects a proposal on overload only if no earlier copy can still be applied', async () => {
     const { proposals } = make();
     const fresh = proposals.add(set('a'));
     taken(proposals);
@@ -232,7 +230,7 @@ describe('requests without an answer', () => {
     expect(await outcomeOf(copied)).toBe('open');
   });
 
-  it('of a member that was removed never happened, but for what a snapshot may have covered', async () => {
+  it('fails proposals with E_RAFT_REMOVED on removal, unless a snapshot may include them', async () => {
     const { proposals } = make();
     const sent = proposals.add(set('sent'));
     taken(proposals);
@@ -247,7 +245,7 @@ describe('requests without an answer', () => {
     expect(await outcomeOf(later)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
-  it('of a removed member that may be handed on, in the way of etcd, are open', async () => {
+  it('reports an unknown outcome for sent proposals on removal in etcd mode', async () => {
     const { proposals } = make({ asEtcd: true });
     const sent = proposals.add(set('sent'));
     taken(proposals);
@@ -259,7 +257,7 @@ describe('requests without an answer', () => {
     expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
-  it('begin a session whose numbers go on, and which says nothing of those before', () => {
+  it('continues the sequence numbers in a new session, and owns both sessions', () => {
     const { proposals } = make();
     void proposals.add(set('lost'));
     proposals.beginSession();
@@ -280,7 +278,7 @@ describe('requests without an answer', () => {
   it.each([
     [true, { ok: false, failure: 'E_RAFT_TIMEOUT' }],
     [false, { ok: true, answer: undefined }],
-  ])('that were applied too late have failed in the way of etcd: %s', async (asEtcd, outcome) => {
+  ])('times out a late result only in etcd mode (emulatesEtcd: %s)', async (asEtcd, outcome) => {
     const { clock, proposals } = make({ asEtcd, resendMs: Infinity });
     const inTime = proposals.add(set('a'));
     await clock.advance(1);
@@ -297,7 +295,7 @@ describe('requests without an answer', () => {
     expect(await outcomeOf(tooLate)).toEqual(outcome);
   });
 
-  it('all end when the server does', async () => {
+  it('fails all proposals on shutdown', async () => {
     const { proposals } = make();
     const asked = proposals.add(set('a'));
 

@@ -86,8 +86,8 @@ class Setup {
   }
 }
 
-describe('commands', () => {
-  it('of other members are refused at once while nobody leads, where each asks again itself', () => {
+describe('Proposer', () => {
+  it("rejects a peer's commands immediately without a leader, unless it relays", () => {
     const setup = new Setup();
     Object.assign(setup.core, { role: 'follower', leader: undefined, refuses: 'not-leader' });
     setup.proposer.take('b2', [command(7)]);
@@ -95,7 +95,7 @@ describe('commands', () => {
     expect(setup.flush()).toEqual(['b2: not 7, not-leader']);
   });
 
-  it('are proposed by the leader, once: those of other members, then its own', () => {
+  it('appends each command once, those of peers before local ones', () => {
     const setup = new Setup();
     setup.proposer.take('b2', [command(7), command(8)]);
     setup.ask();
@@ -104,7 +104,7 @@ describe('commands', () => {
     expect(setup.flush()).toEqual([]);
   });
 
-  it('go to the leader from another member, if there is one', () => {
+  it('forwards local commands once a leader is known', () => {
     const setup = new Setup();
     Object.assign(setup.core, { role: 'follower', leader: undefined });
     const idle = setup.flush();
@@ -116,7 +116,7 @@ describe('commands', () => {
     expect(setup.flush()).toEqual([]);
   });
 
-  it('of another member are an error if one of them cannot be applied, and none is taken', () => {
+  it("throws and queues nothing if one of a peer's commands is invalid", () => {
     const setup = new Setup();
     setup.accepts = (data) => readRequestId(data).sequence === 7;
 
@@ -125,14 +125,14 @@ describe('commands', () => {
   });
 });
 
-describe('what clients of a follower ask for', () => {
+describe('forwarding from a follower', () => {
   function following(): Setup {
     const setup = new Setup();
     Object.assign(setup.core, { role: 'follower', leader: 'b2' });
     return setup;
   }
 
-  it('waits here until the leader is connected', () => {
+  it('waits until the leader is connected', () => {
     const setup = following();
     setup.ask();
     setup.isConnected = false;
@@ -142,7 +142,7 @@ describe('what clients of a follower ask for', () => {
     expect([before, setup.flush()]).toEqual([[], ['1 to b2']]);
   });
 
-  it('goes in frames of a mebibyte, and a larger command in one of its own', () => {
+  it('splits commands into frames of 1 MiB, and sends a larger command alone', () => {
     const setup = following();
     const half = 'x'.repeat(2 ** 19 - command(1, '').length);
     for (const value of [half + half + half, half, half, half, `${half}x`, '']) {
@@ -152,7 +152,7 @@ describe('what clients of a follower ask for', () => {
     expect(setup.flush()).toEqual(['1 to b2', '2 to b2', '1 to b2', '2 to b2']);
   });
 
-  it('is refused if it is of the v3 API, which the leader does not know; the rest goes', async () => {
+  it('rejects v3 commands if the leader lacks v3 support, and forwards the others', async () => {
     const setup = following();
     setup.servesV3 = false;
     const outcomes = setup.ask(v3);
@@ -170,7 +170,7 @@ describe('what clients of a follower ask for', () => {
   });
 });
 
-describe('what comes while the leader writes an entry that nobody has committed', () => {
+describe('batching while the leader saves an uncommitted entry', () => {
   function writing(): Setup {
     const setup = new Setup();
     setup.ask();
@@ -181,14 +181,14 @@ describe('what comes while the leader writes an entry that nobody has committed'
   }
 
   it.each<readonly [string, (setup: Setup) => void]>([
-    ['the disk has it', (setup) => (setup.isSaving = false)],
-    ['the others have committed it', (setup) => (setup.core.commit = 1)],
+    ['the save completes', (setup) => (setup.isSaving = false)],
+    ['the entry is committed', (setup) => (setup.core.commit = 1)],
     [
-      'a mebibyte has come',
+      'the batch reaches 1 MiB',
       ({ proposer }) => proposer.take('b2', [Buffer.alloc(2 ** 20 - command(7).length)]),
     ],
-    ['the member does not lead any more', ({ core }) => (core.role = 'follower')],
-  ])('gathers until %s', (_what, change) => {
+    ['the member steps down', ({ core }) => (core.role = 'follower')],
+  ])('holds commands until %s', (_what, change) => {
     const setup = writing();
     const gathered = setup.flush();
     change(setup);
@@ -197,7 +197,7 @@ describe('what comes while the leader writes an entry that nobody has committed'
     expect(setup.flush()[0]).toBe('7 of b2');
   });
 
-  it('gathers anew when that went, up to as much again', () => {
+  it('starts a new batch with the full size limit after a flush', () => {
     const setup = writing();
     const almost = Buffer.alloc(2 ** 20 - 1 - command(7).length);
     setup.proposer.take('b2', [almost]);
@@ -209,14 +209,14 @@ describe('what comes while the leader writes an entry that nobody has committed'
   });
 });
 
-describe('what comes from another member to one that does not lead, in the way of etcd', () => {
+describe('relaying by a non-leader in etcd mode', () => {
   function following(leader?: string): Setup {
     const setup = new Setup({ handsOn: true });
     Object.assign(setup.core, { role: 'follower', leader });
     return setup;
   }
 
-  it('waits for a leader, and goes there', () => {
+  it('holds commands until there is a leader, and then relays them', () => {
     const setup = following();
     setup.proposer.take('b2', [command(7), command(8)]);
     const alone = setup.flush();
@@ -225,7 +225,7 @@ describe('what comes from another member to one that does not lead, in the way o
     expect([alone, setup.flush(), setup.flush()]).toEqual([[], ['2 on to c3'], []]);
   });
 
-  it('is proposed if this one comes to lead', () => {
+  it('appends held commands if the member becomes leader', () => {
     const setup = following();
     setup.proposer.take('b2', [command(7)]);
     setup.flush();
@@ -234,7 +234,7 @@ describe('what comes from another member to one that does not lead, in the way o
     expect(setup.flush()).toEqual(['7 of b2']);
   });
 
-  it('goes back at the next tick only: each may take the other for the leader', () => {
+  it('waits for the next tick before relaying commands back to their sender', () => {
     const setup = following('b2');
     setup.proposer.take('b2', [command(7)]);
     const atOnce = setup.flush();
@@ -243,7 +243,7 @@ describe('what comes from another member to one that does not lead, in the way o
     expect([atOnce, setup.flush()]).toEqual([[], ['1 on to b2']]);
   });
 
-  it('is lost when more waits than a member takes from its clients', () => {
+  it('drops commands while the queue exceeds pendingBytesMax', () => {
     const setup = following();
     const [most, one] = [Buffer.alloc(pendingBytesMax), Buffer.alloc(1)];
     for (const commands of [[most], [one, one], [one]]) setup.proposer.take('b2', commands);
@@ -255,8 +255,8 @@ describe('what comes from another member to one that does not lead, in the way o
   });
 });
 
-describe('a command that is not appended', () => {
-  it('is told to nobody if a third member had handed it on', () => {
+describe('a rejected command', () => {
+  it('is not reported if it was relayed', () => {
     const setup = new Setup();
     setup.core.refuses = 'too-much-uncommitted';
     setup.proposer.take('b2', [command(7)], true);
@@ -264,7 +264,7 @@ describe('a command that is not appended', () => {
     expect(setup.flush()).toEqual([]);
   });
 
-  it('of another member is told to it where a quick one does not lead', () => {
+  it('is reported to its sender by a non-leader that does not relay', () => {
     const setup = new Setup();
     Object.assign(setup.core, { role: 'follower', leader: 'b2', refuses: 'not-leader' });
     setup.proposer.take('b2', [command(7)]);
@@ -272,7 +272,7 @@ describe('a command that is not appended', () => {
     expect(setup.flush()).toEqual(['b2: not 7, not-leader']);
   });
 
-  it('of another member is told to it, by reasons', () => {
+  it('is reported to its sender, grouped by reason', () => {
     const setup = new Setup();
     setup.closedTo = notYet;
     const ofV3 = encodeRequest({ session: 9, sequence: 8, low: 1 }, v3);
@@ -282,7 +282,7 @@ describe('a command that is not appended', () => {
     expect(setup.flush()).toEqual(['b2: not 7,9, too-much-uncommitted', `b2: not 8, ${notYet}`]);
   });
 
-  it('is any that a member asks for behind its own removal', () => {
+  it('is reported as not-a-voter if its sender is being removed', () => {
     const setup = new Setup();
     setup.core.leaving = 'b2';
     setup.proposer.take('b2', [command(7)]);
@@ -293,8 +293,8 @@ describe('a command that is not appended', () => {
 
   it.each<readonly [string, string, string | undefined]>([
     ['too much is uncommitted', 'E_RAFT_TOO_MANY_REQUESTS', undefined],
-    ['a member does not know it', 'E_V3_MEMBERS', notYet],
-  ])('because %s fails for its client', async (what, failure, message) => {
+    ['a member does not support it', 'E_V3_MEMBERS', notYet],
+  ])('fails for its client if %s', async (what, failure, message) => {
     const setup = new Setup();
     if (message === undefined) setup.core.refuses = 'too-much-uncommitted';
     else setup.closedTo = message;
@@ -306,7 +306,7 @@ describe('a command that is not appended', () => {
   });
 
   it.each([true, false])(
-    'because its member does not lead any more holds up the others until a tick: %s',
+    'pauses proposing until the next tick only if it is retried (retried: %s)',
     (isHeld) => {
       const setup = new Setup();
       setup.asksAgain = isHeld;
@@ -323,7 +323,7 @@ describe('a command that is not appended', () => {
     },
   );
 
-  it('by the leader is asked again, or not, as one of this member', () => {
+  it('is passed to retryProposal as not local if a remote leader rejected it', () => {
     const { proposer, lines } = new Setup();
     proposer.refused([3, 4], 'not-leader');
 

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { Counter, addSlowly } from '../support/counter.js';
 import { TestCluster, namesPublished, turns } from '../support/test-cluster.js';
 
-it('after a stall, what waits in the sockets is read before an overdue timer acts', async () => {
+it('handles pending input before overdue ticks after a stall', async () => {
   let stalled = false;
   const waiting: (() => void)[] = [];
   const defer = (run: () => void): void => {
@@ -24,7 +24,7 @@ it('after a stall, what waits in the sockets is read before an overdue timer act
   expect(waiting.length).toBeGreaterThan(0);
 });
 
-it('applies a long stretch of the log in parts, between which others have their turn', async () => {
+it('applies a long backlog of entries in steps, yielding in between', async () => {
   const jumps: number[] = [];
   const late = { applied: () => 0 };
   const defer = (run: () => void): void => {
@@ -52,7 +52,7 @@ it('applies a long stretch of the log in parts, between which others have their 
   expect(Math.max(...jumps)).toBeLessThanOrEqual(3);
 });
 
-it('confirms reads of other members while it applies a long command', async () => {
+it('confirms the reads of other members while it applies a long command', async () => {
   const counters = new Map<string, Counter>();
   const makeV3 = (id: string): Counter => {
     const counter = new Counter();
@@ -78,7 +78,7 @@ it('confirms reads of other members while it applies a long command', async () =
   expect(counters.get(follower.id)?.content.total).toBe(200);
 });
 
-it('has applied what it knows to be committed when it has started, long commands too', async () => {
+it('applies all committed entries during startup, including long commands', async () => {
   const counters: Counter[] = [];
   const makeV3 = (): Counter => {
     const counter = new Counter();

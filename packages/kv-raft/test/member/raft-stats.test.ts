@@ -33,7 +33,7 @@ function started(): {
   return { clock, stats, send: (message) => stats.onSend([message]) };
 }
 
-it('counts what a program of an earlier release sends through it', () => {
+it('counts messages sent via the released through() wrapper', () => {
   const { stats } = started();
   const sent: Message[] = [];
 
@@ -42,7 +42,7 @@ it('counts what a program of an earlier release sends through it', () => {
   expect([stats.sent.count, sent]).toEqual([1, [append(1)]]);
 });
 
-it('a heartbeat is late when more than two intervals have passed since the last one', async () => {
+it('counts a heartbeat as late after more than two intervals', async () => {
   const clock = new ManualClock();
   const metrics = new MemberMetrics();
   const stats = new RaftStats(clock, { heartbeatMs: 100, metrics });
@@ -63,11 +63,11 @@ it('a heartbeat is late when more than two intervals have passed since the last 
   expect(late).toEqual(['0', '0', '1', '1', '1']);
 });
 
-describe('the traffic of a member', () => {
+describe('traffic statistics', () => {
   const who = { name: 'one', id: 'a1', startTime: 1, leaderSince: 2 };
   const none = { recvPkgRate: 0, recvBandwidthRate: 0, sendPkgRate: 0, sendBandwidthRate: 0 };
 
-  it('is counted in appends, each way on its own, with messages and bytes a second', async () => {
+  it('counts sent and received appends separately, with message and byte rates', async () => {
     const { clock, stats, send } = started();
     for (const message of [append(1), heartbeat, append()]) send(message);
     for (const message of [append(1), heartbeat, reply(1)]) stats.onReceive(message);
@@ -86,7 +86,7 @@ describe('the traffic of a member', () => {
     });
   });
 
-  it('has a rate of the last ten seconds and 200 messages', async () => {
+  it('computes rates over at most the last ten seconds and 200 messages', async () => {
     const { clock, stats } = started();
     const rates: unknown[] = [];
     stats.sent.add(50);
@@ -113,7 +113,7 @@ describe('the traffic of a member', () => {
   });
 });
 
-describe('a follower', () => {
+describe('follower statistics', () => {
   /** etcd reports a minimum of 2^63 - 1 nanoseconds when it has no samples. */
   const silent: FollowerStats['latency'] = {
     current: 0,
@@ -123,7 +123,7 @@ describe('a follower', () => {
     maximum: 0,
   };
 
-  it('has the times between appends and their answers', async () => {
+  it('measures the latency from an append to its reply', async () => {
     const { clock, stats, send } = started();
     for (const ms of [20, 10, 30, 20]) {
       send(append(1));
@@ -139,7 +139,7 @@ describe('a follower', () => {
     expect(standardDeviation).toBeCloseTo(Math.sqrt(200 / 4));
   });
 
-  it('is timed from the first append that it has not answered, by the answer that reaches as far', async () => {
+  it('measures from the first unacknowledged append to the reply that covers it', async () => {
     const { clock, stats, send } = started();
     send(append());
     await clock.advance(1);
@@ -161,7 +161,7 @@ describe('a follower', () => {
     ]);
   });
 
-  it('fails when it refuses an append or its connection ends, and is timed anew', async () => {
+  it('counts a rejected append or a disconnect as a failure, and restarts the measurement', async () => {
     const { clock, stats, send } = started();
     send(append(5));
     await clock.advance(100);
@@ -177,7 +177,7 @@ describe('a follower', () => {
     expect(follower).toMatchObject({ latency: { maximum: 1 }, counts: { success: 1, fail: 2 } });
   });
 
-  it('that was sent nothing has no figures, whatever comes in its name; nor has any in a new reign', () => {
+  it('ignores replies from a peer that was sent nothing, and clears everything on reset', () => {
     const { stats, send } = started();
     stats.onReceive(reply(5));
     stats.onReceive(reply(5, false));

@@ -39,8 +39,8 @@ class Setup {
 
 const ok = { ok: true } as const;
 
-describe('reads', () => {
-  it('that wait share one round', async () => {
+describe('ReadBarrier', () => {
+  it('shares one round among waiting reads', async () => {
     const setup = new Setup();
     const first = setup.read();
     const second = setup.read();
@@ -53,7 +53,7 @@ describe('reads', () => {
     expect([first, second]).toEqual([[ok], [ok]]);
   });
 
-  it('are forgotten with their outcome, and count as slow once at the most', async () => {
+  it('forgets finished reads, and counts a read as slow at most once', async () => {
     const setup = new Setup();
     setup.read();
     setup.barrier.flush();
@@ -66,7 +66,7 @@ describe('reads', () => {
     expect(setup.readsSlow.render().at(-1)).toBe('slow 1');
   });
 
-  it('that come while a round is out are not answered by it', async () => {
+  it('does not complete a read with a round that started before it', async () => {
     const setup = new Setup();
     setup.read();
     setup.barrier.flush();
@@ -82,7 +82,7 @@ describe('reads', () => {
     expect(late).toEqual([ok]);
   });
 
-  it('wait until this member has applied the confirmed index', async () => {
+  it('waits until the confirmed index is applied', async () => {
     const setup = new Setup();
     const read = setup.read();
     setup.barrier.flush();
@@ -101,7 +101,7 @@ describe('reads', () => {
     expect(read).toEqual([ok]);
   });
 
-  it('are asked anew when their round fails or is overdue, and the old answer is void', async () => {
+  it('retries a failed or overdue round, and ignores the old response', async () => {
     const setup = new Setup();
     await setup.clock.advance(5_000);
     const read = setup.read();
@@ -127,7 +127,7 @@ describe('reads', () => {
     expect(read).toEqual([ok]);
   });
 
-  it('have at most two rounds out; the others share the next', async () => {
+  it('keeps at most two rounds in flight, and later reads share the next', async () => {
     const setup = new Setup();
     const reads: ReadOutcome[][] = [];
     for (let i = 0; i < 5; i += 1) {
@@ -147,7 +147,7 @@ describe('reads', () => {
     expect(reads).toEqual(Array(5).fill([ok]));
   });
 
-  it('end with their time, whatever they wait for', async () => {
+  it('times out both waiting and confirmed reads', async () => {
     const setup = new Setup();
     await setup.clock.advance(5_000);
     const confirmed = setup.read();
@@ -169,7 +169,7 @@ describe('reads', () => {
     expect([confirmed, waiting]).toEqual([[failed], [failed]]);
   });
 
-  it('without a leader wait as long as others, and say why they end', async () => {
+  it('times out a read without a leader, with the failure that the callback chooses', async () => {
     const setup = new Setup();
     setup.reachable = false;
     const read = setup.read();
@@ -190,7 +190,7 @@ describe('reads', () => {
     expect(began).toEqual([0]);
   });
 
-  it('are lost with their leader as in etcd, and wait in vain until their time is over', async () => {
+  it('lets lost reads time out if retries are disabled, as in etcd', async () => {
     const setup = new Setup({ retryMs: undefined });
     const lost = [setup.read()];
     setup.barrier.flush();
@@ -228,12 +228,12 @@ describe('reads', () => {
     expect(early).toEqual([]);
     const failed = { ok: false, failure: 'E_RAFT_TIMEOUT' };
     expect([...lost, ...unanswered]).toEqual(Array(6).fill([failed]));
-    expect(whenLost, 'no round but for new reads').toEqual([501, 502]);
+    expect(whenLost, 'only new reads start a round').toEqual([501, 502]);
     expect(asked).toEqual([501, 502, 503, 504, 505, 506]);
     expect(next).toEqual([[ok], [ok]]);
   });
 
-  it('all end when the server does', async () => {
+  it('fails all reads on shutdown', async () => {
     const setup = new Setup();
     const confirmed = setup.read();
     setup.barrier.flush();

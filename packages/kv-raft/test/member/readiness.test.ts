@@ -5,12 +5,12 @@ import { hard } from '../support/entries.js';
 import { MemoryStorage } from '../support/memory-storage.js';
 import { cluster, namesPublished, turns } from '../support/test-cluster.js';
 
-it('a member is announced when the cluster has its name, and it the first entry of its leader', async () => {
+it("is announced once its name is published and it has applied the leader's first entry", async () => {
   const three = cluster();
   const starting = [...three.members.values()].map(({ server }) => server.isAnnounced);
   await namesPublished(three, await three.leader());
   const [behind, other] = await three.followers();
-  await three.until('its announcement', () => behind.server.isAnnounced || undefined);
+  await three.until('the member to be announced', () => behind.server.isAnnounced || undefined);
 
   await three.kill((await three.leader()).id);
   await three.until('no leader', () =>
@@ -21,13 +21,13 @@ it('a member is announced when the cluster has its name, and it the first entry 
   await three.until('the next leader', () => behind.server.backend.raft.leaderId);
   const withoutEntry = behind.server.isAnnounced;
   three.network.drops = () => false;
-  await three.until('its entry', () => behind.server.isAnnounced || undefined);
+  await three.until("the new leader's first entry", () => behind.server.isAnnounced || undefined);
 
   expect(starting).toEqual([false, false, false]);
   expect([leaderless, withoutEntry, other.server.isAnnounced]).toEqual([false, false, true]);
 });
 
-it('a member is not announced before the cluster has its name', async () => {
+it('is not announced before its name is published', async () => {
   const three = cluster();
   three.network.drops = ({ kind }) => kind === 'propose';
   const leader = await three.leader();
@@ -37,12 +37,12 @@ it('a member is not announced before the cluster has its name', async () => {
   const early = follower.server.isAnnounced;
   three.network.drops = () => false;
 
-  await three.until('its announcement', () => follower.server.isAnnounced || undefined);
+  await three.until('the member to be announced', () => follower.server.isAnnounced || undefined);
 
   expect(early).toBe(false);
 });
 
-it('a leader without the other one of two is alone when it has stepped down', async () => {
+it('is alone after it steps down because its only peer died', async () => {
   const two = cluster(['a1', 'b2']);
   const { id, server } = await two.leader();
   await two.kill(id === 'a1' ? 'b2' : 'a1');
@@ -56,7 +56,7 @@ it('a leader without the other one of two is alone when it has stepped down', as
   expect([atOnce, server.isAlone]).toEqual([[id, false], true]);
 });
 
-it('a member is alone when nobody leads and no majority is connected', async () => {
+it('is alone only if there is no leader and no quorum is connected', async () => {
   const three = cluster();
   const leader = await three.leader();
   const [one, other] = await three.followers();

@@ -26,8 +26,8 @@ class Setup {
   });
 }
 
-describe('what a Ready wants saved', () => {
-  it('is told as saved, with its messages, only when the disk has it', async () => {
+describe('SaveQueue', () => {
+  it('reports a Ready as saved, with its messages, only once it is on disk', async () => {
     const { storage, queue, told } = new Setup();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 2, 1), messagesAfterSave: [message(1)] }));
@@ -42,7 +42,7 @@ describe('what a Ready wants saved', () => {
     expect(told).toEqual(['saved 1', 'message 1']);
   });
 
-  it('gathers behind the batch that is out, and goes as one', async () => {
+  it('combines all Readys that arrive during a save into one batch', async () => {
     const { storage, queue, told } = new Setup();
     storage.hold();
     for (let i = 1; i <= 6; i += 1) {
@@ -59,7 +59,7 @@ describe('what a Ready wants saved', () => {
     expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([1, 5]);
   });
 
-  it('is nothing: its messages wait for what is on its way, and for no longer', async () => {
+  it('completes a Ready that needs no sync immediately, or with the batch in flight', async () => {
     const { storage, queue, told } = new Setup();
     queue.add(ready(1, { messagesAfterSave: [message(1)] }));
     const atOnce = [...told];
@@ -77,7 +77,7 @@ describe('what a Ready wants saved', () => {
     expect(told.slice(2)).toEqual(['saved 3', 'message 3']);
   });
 
-  it('is nothing: it counts as saved with all that came before it, not with the batch that is out', async () => {
+  it('completes a Ready that needs no sync only after all earlier Readys', async () => {
     const { storage, queue, told } = new Setup();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 1, 1) }));
@@ -95,7 +95,7 @@ describe('what a Ready wants saved', () => {
     expect(told.slice(1)).toEqual(['saved 3', 'message 3']);
   });
 
-  it('is a commit index alone: it rides along with the next batch, or is written when idle', async () => {
+  it('saves a lone commit index with the next batch, or when idle', async () => {
     const { storage, queue } = new Setup();
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1, 0) }));
     queue.add(ready(2, { hardState: hard(1, 2) }));
@@ -113,7 +113,7 @@ describe('what a Ready wants saved', () => {
     expect(storage.saved.map(({ hardState }) => hardState?.commit)).toEqual([2, 3]);
   });
 
-  it('is a commit index alone: it never gets to the disk before the entries that it speaks of', async () => {
+  it('never saves a commit index before the entries that it covers', async () => {
     const { storage, queue } = new Setup();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1, 3) }));
@@ -128,7 +128,7 @@ describe('what a Ready wants saved', () => {
     expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([3]);
   });
 
-  it('is a snapshot: runs that it covers are not written any more', async () => {
+  it('drops queued entries that a snapshot replaces', async () => {
     const { storage, queue } = new Setup();
     const snapshot = { index: 50, term: 2, voters: ['a1'] };
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1) }));
@@ -143,7 +143,7 @@ describe('what a Ready wants saved', () => {
     expect(storage.saved[0]?.runs.flat().map(({ index }) => index)).toEqual([51, 52]);
   });
 
-  it('fails: nothing is told as saved, now or later', async () => {
+  it('reports a failed save, and nothing as saved', async () => {
     const { storage, queue, told } = new Setup();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 1, 1), messagesAfterSave: [message(1)] }));
@@ -155,7 +155,7 @@ describe('what a Ready wants saved', () => {
     expect(told).toEqual(['failed: writing the log failed: EIO']);
   });
 
-  it('fails though it is a commit index alone: the member learns of its disk', async () => {
+  it('reports a failure to save a lone commit index', async () => {
     const { storage, queue, told } = new Setup();
     storage.fail();
     queue.add(ready(1, { hardState: hard(1, 3) }));

@@ -30,7 +30,7 @@ const leader: Status = {
   ]),
 };
 
-describe('the status of Raft', () => {
+describe('raftStatusView', () => {
   const common = { id: 'a1', term: 3, commit: 7 };
 
   it.each([
@@ -61,13 +61,13 @@ describe('the status of Raft', () => {
         progress: {},
       },
     ],
-  ])('of %s is in etcd’s words', (_who, status, told) => {
+  ])('formats the status of %s with etcd’s names', (_who, status, told) => {
     expect(raftStatusView(status)).toEqual({ ...common, ...told });
   });
 });
 
-describe('the figures of a member', () => {
-  it('are those of Raft, of its clients and of its disk', () => {
+describe('countersView', () => {
+  it('reports Raft, proposal and disk metrics', () => {
     const facts = {
       leaderChanges: 2,
       pendingProposals: 4,

@@ -7,8 +7,8 @@ const id = (sequence: number, low = 1, session = 7): Parameters<Sessions['admit'
   low,
 });
 
-describe('a command', () => {
-  it('is admitted once, in whatever order copies come', () => {
+describe('Sessions.admit', () => {
+  it('admits each command once, in whatever order its copies arrive', () => {
     const sessions = new Sessions();
 
     const admitted = [3, 1, 3, 2, 1].map((sequence, i) => sessions.admit(id(sequence), i + 1));
@@ -16,26 +16,26 @@ describe('a command', () => {
     expect(admitted).toEqual([true, true, false, true, false]);
   });
 
-  it('of another session is another command', () => {
+  it('treats the same sequence number in another session as a new command', () => {
     const sessions = new Sessions();
     sessions.admit(id(1), 1);
 
     expect(sessions.admit(id(1, 1, 8), 2)).toBe(true);
   });
 
-  it('below the mark of what has been answered is never admitted', () => {
+  it('never admits a command below the low-water mark', () => {
     const sessions = new Sessions();
     sessions.admit(id(9, 5), 1);
 
     expect(sessions.admit(id(4), 2)).toBe(false);
     expect(sessions.admit(id(5, 5), 3)).toBe(true);
-    expect(sessions.admit(id(10, 3), 4), 'with an older mark').toBe(true);
+    expect(sessions.admit(id(10, 3), 4), 'with an older low-water mark').toBe(true);
     expect(sessions.admit(id(4, 3), 5)).toBe(false);
   });
 });
 
-describe('the memory of sessions', () => {
-  it('holds nothing below the mark, however the mark moves', () => {
+describe('Sessions state', () => {
+  it('forgets sequence numbers below the low-water mark, for small and large advances', () => {
     const sessions = new Sessions();
     for (let i = 1; i <= 20; i += 1) sessions.admit(id(i), i);
 
@@ -47,7 +47,7 @@ describe('the memory of sessions', () => {
     expect(sessions.toData()).toEqual([[7, 22, 22, [22]]]);
   });
 
-  it('takes a mark that is far ahead at once', () => {
+  it('handles a huge jump of the low-water mark quickly', () => {
     const sessions = new Sessions();
     sessions.admit(id(1), 1);
 
@@ -56,7 +56,7 @@ describe('the memory of sessions', () => {
     expect(sessions.toData()).toEqual([[7, 2 ** 50, 2, [2 ** 50]]]);
   });
 
-  it('is the same after a snapshot, and does not depend on the order of sessions', () => {
+  it('survives a snapshot, with the sessions in sorted order', () => {
     const one = new Sessions();
     one.admit(id(4, 2, 9), 1);
     for (const [i, sequence] of [3, 1, 2].entries()) one.admit(id(sequence, 1, 7), i + 2);
@@ -71,7 +71,7 @@ describe('the memory of sessions', () => {
     expect(two.admit(id(4, 2, 9), 3)).toBe(false);
   });
 
-  it('is bounded: the session that was silent longest goes', () => {
+  it('evicts the least recently used session at the limit', () => {
     const sessions = new Sessions();
     for (let i = 0; i < sessionsMax; i += 1) sessions.admit(id(1, 1, 1_000 + i), i + 1);
     sessions.admit(id(2, 1, 1_000), 900);

@@ -11,42 +11,70 @@ import { turns } from '../support/test-cluster.js';
 const MiB = 1024 * 1024;
 
 it.each([
-  ['a small state after enough entries', { entries: 11, bytes: 100, lastBytes: MiB }, true],
-  ['no state after fewer', { entries: 10, bytes: 60 * MiB, lastBytes: MiB }, false],
-  ['a large state not for little', { entries: 11, bytes: 20 * MiB, lastBytes: 100 * MiB }, false],
   [
-    'a large state when half as much is new',
+    'snapshots a small state after enough entries',
+    { entries: 11, bytes: 100, lastBytes: MiB },
+    true,
+  ],
+  [
+    'does not snapshot before enough entries',
+    { entries: 10, bytes: 60 * MiB, lastBytes: MiB },
+    false,
+  ],
+  [
+    'does not snapshot a large state after a small change',
+    { entries: 11, bytes: 20 * MiB, lastBytes: 100 * MiB },
+    false,
+  ],
+  [
+    'snapshots a large state after half its size in new bytes',
     { entries: 11, bytes: 51 * MiB, lastBytes: 100 * MiB },
     true,
   ],
   [
-    'a large state when many short entries wait',
+    'snapshots a large state after many small entries',
     { entries: 600_000, bytes: MiB, lastBytes: 100 * MiB },
     true,
   ],
-  ['few entries that are large', { entries: 1, bytes: 65 * MiB, lastBytes: MiB }, true],
+  ['snapshots after a few large entries', { entries: 1, bytes: 65 * MiB, lastBytes: MiB }, true],
   [
-    'few large entries of a larger state not',
+    'does not snapshot if large entries are below half the state size',
     { entries: 1, bytes: 65 * MiB, lastBytes: 140 * MiB },
     false,
   ],
   [
-    'few large entries when half as much is new',
+    'snapshots if large entries exceed half the state size',
     { entries: 1, bytes: 71 * MiB, lastBytes: 140 * MiB },
     true,
   ],
   // Boundary values.
-  ['no 64 MiB of entries', { entries: 0, bytes: 64 * MiB, lastBytes: 127 * MiB }, false],
-  ['a byte more', { entries: 0, bytes: 64 * MiB + 1, lastBytes: 127 * MiB }, true],
-  ['nor as many short ones', { entries: 1, bytes: 64 * MiB - 200, lastBytes: 0 }, false],
-  ['but a byte more of them', { entries: 1, bytes: 64 * MiB - 199, lastBytes: 0 }, true],
   [
-    'nor as much as a larger state',
+    'does not snapshot at exactly 64 MiB of entry data',
+    { entries: 0, bytes: 64 * MiB, lastBytes: 127 * MiB },
+    false,
+  ],
+  [
+    'snapshots at one byte over 64 MiB of entry data',
+    { entries: 0, bytes: 64 * MiB + 1, lastBytes: 127 * MiB },
+    true,
+  ],
+  [
+    'does not snapshot at exactly 64 MiB including overhead',
+    { entries: 1, bytes: 64 * MiB - 200, lastBytes: 0 },
+    false,
+  ],
+  [
+    'snapshots at one byte over 64 MiB including overhead',
+    { entries: 1, bytes: 64 * MiB - 199, lastBytes: 0 },
+    true,
+  ],
+  [
+    'does not snapshot when the log is exactly as large as the state',
     { entries: 300_000, bytes: 40 * MiB, lastBytes: 40 * MiB + 6e7 },
     false,
   ],
   [
-    'but a byte more than that',
+    'snapshots when the log is one byte larger than the state',
     { entries: 300_000, bytes: 40 * MiB + 1, lastBytes: 40 * MiB + 6e7 },
     true,
   ],
@@ -147,8 +175,8 @@ const whole = (index: number): string[] => [
   `compact ${index} from ${index - 1}`,
 ];
 
-describe('a snapshot', () => {
-  it('takes the place of entries once it is durable, each time that enough are new', async () => {
+describe('Snapshotter', () => {
+  it('takes a snapshot after enough entries, and compacts the log once it is durable', async () => {
     const setup = new Setup();
 
     expect(await setup.apply(2)).toEqual([]);
@@ -161,7 +189,7 @@ describe('a snapshot', () => {
     expect(figures.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
   });
 
-  it('is written in slices of 128 KiB, one snapshot at a time, and not amid a command', async () => {
+  it('writes 128 KiB chunks, one snapshot at a time, and never starts during a long command', async () => {
     const setup = new Setup();
     setup.stateBytes = 300 * 1024;
     let goOn = (): void => undefined;
@@ -182,9 +210,9 @@ describe('a snapshot', () => {
   });
 
   it.each<readonly [string, (bytes: number) => Setup | Promise<Setup>]>([
-    ['that the last life left', (bytes) => new Setup({ index: 3, bytes })],
+    ['a recovered snapshot', (bytes) => new Setup({ index: 3, bytes })],
     [
-      'of the leader',
+      'a snapshot from the leader',
       (bytes) => {
         const setup = new Setup();
         setup.applier.appliedIndex = 50;
@@ -193,7 +221,7 @@ describe('a snapshot', () => {
       },
     ],
     [
-      'of its own',
+      'a local snapshot',
       async (bytes) => {
         const setup = new Setup();
         setup.stateBytes = bytes;
@@ -201,7 +229,7 @@ describe('a snapshot', () => {
         return setup;
       },
     ],
-  ])('counts from one %s: up to 4 MiB the entries, else how much is new', async (_what, begin) => {
+  ])('uses the entry count alone only if %s was at most 4 MiB', async (_what, begin) => {
     const small = await begin(4 * MiB);
     const large = await begin(4 * MiB + 1);
     const last = small.applier.appliedIndex;
@@ -211,7 +239,7 @@ describe('a snapshot', () => {
     expect(await large.apply(3)).toEqual([]);
   });
 
-  it('of a large state waits until half as much is new, each time', async () => {
+  it('waits for half the size of a large state in new bytes, every time', async () => {
     const bytes = 10 * MiB;
     const setup = new Setup({ index: 3, bytes });
     setup.stateBytes = bytes;
@@ -225,14 +253,14 @@ describe('a snapshot', () => {
     }
   });
 
-  it('is not committed when one of the leader came meanwhile', async () => {
+  it('does not commit a snapshot if one from the leader was installed meanwhile', async () => {
     const setup = new Setup();
     setup.beforeSlice = () => setup.snapshotter.installed(3, 1_000);
 
     expect(await setup.apply(3)).toEqual(['create 3', 'finish']);
   });
 
-  it('is given up when the member stops, which waits for that', async () => {
+  it('abandons a running snapshot on close, and waits for that', async () => {
     const setup = new Setup();
     let goOn = (): void => undefined;
     setup.beforeSlice = () => new Promise((resolve) => (goOn = resolve));
@@ -250,14 +278,14 @@ describe('a snapshot', () => {
     expect(await setup.apply(9)).toEqual([]);
   });
 
-  it.each(['beforeCreate', 'beforeSlice'] as const)(
-    'that finds no space (%s) leaves the log as it is, and is tried again after as many entries',
+  it.each(['beforeCreate', 'beforeChunk'] as const)(
+    'keeps the log and retries after as many entries if the disk is full (%s)',
     async (when) => {
       const setup = new Setup();
       setup[when] = () => {
         throw new NoSpaceError('E_NO_SPACE', 'no space');
       };
-      const ends = when === 'beforeSlice' ? ['cancel', 'abandon'] : ['cancel'];
+      const ends = when === 'beforeChunk' ? ['cancel', 'abandon'] : ['cancel'];
 
       expect(await setup.apply(3)).toEqual(['create 3', ...ends]);
       expect(setup.log.lines.at(-1)?.message).toContain('no space for a snapshot');
@@ -267,7 +295,7 @@ describe('a snapshot', () => {
     },
   );
 
-  it('that fails in another way is the end of the member', async () => {
+  it('treats any other error as fatal', async () => {
     const setup = new Setup();
     setup.beforeSlice = () => {
       throw new Error('EIO');

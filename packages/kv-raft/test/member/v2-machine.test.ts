@@ -40,8 +40,8 @@ class Made {
 const removal = (path: string): V2Request => ({ kind: 'delete', path, dir: true, recursive: true });
 const authEnabled = { ...set(''), path: `${authPrefix}/enabled`, value: 'true' } as Command;
 
-describe('a command', () => {
-  it('that changes members or users is seen at once; only that of members concerns the cluster', () => {
+describe('V2Machine commands', () => {
+  it('applies auth and cluster writes immediately, and calls onClusterData only for cluster writes', () => {
     const made = new Made();
     const { machine } = made;
     made.apply(set('key'));
@@ -60,9 +60,9 @@ describe('a command', () => {
   });
 
   it.each([
-    ['a thousand', undefined, 1_000],
-    ['as many as it is told to', 5, 5],
-  ])('is remembered for watches, with %s others', (_most, historyMax, kept) => {
+    ['1,000 events by default', undefined, 1_000],
+    ['historyMax events', 5, 5],
+  ])('keeps %s for watches', (_most, historyMax, kept) => {
     const made = new Made(historyMax === undefined ? {} : { historyMax });
     for (let i = 0; i <= kept; i += 1) made.apply(set(`k${i}`));
     const begins = (sinceIndex: number): boolean =>
@@ -75,8 +75,8 @@ describe('a command', () => {
   });
 });
 
-describe('a snapshot', () => {
-  it('brings members and users, at once or in parts', () => {
+describe('V2Machine snapshots', () => {
+  it('restores the cluster version and auth, both at once and in steps', () => {
     const from = new Made();
     from.apply(authEnabled);
     from.apply(clusterVersionCommand('3.5.0'));
@@ -96,12 +96,12 @@ describe('a snapshot', () => {
   });
 });
 
-describe('what expires', () => {
+describe('V2Machine expiry', () => {
   it.each([
     ['few keys, at once', 999, false],
-    ['many keys, in parts', 1_000, true],
-    ['more keys, in more parts', 2_500, true],
-  ])('is what the leader’s time has reached: %s', (_how, count, isLong) => {
+    ['many keys, in steps', 1_000, true],
+    ['more keys, in more steps', 2_500, true],
+  ])('removes the keys that are due at the leader’s time: %s', (_how, count, isLong) => {
     const made = new Made();
     made.fill(count, 5);
     made.fill(1, 6, 'later');
@@ -115,7 +115,7 @@ describe('what expires', () => {
   });
 });
 
-it('what expires leaves time for others between its parts', () => {
+it('yields between the steps of a large expiry', () => {
   const made = new Made();
   made.fill(2_500, 5);
 
@@ -125,11 +125,11 @@ it('what expires leaves time for others between its parts', () => {
   expect(made.machine.store.expiringNodes).toBe(0);
 });
 
-describe('a large removal', () => {
+describe('V2Machine cleanup after a large deletion', () => {
   it.each([
-    ['by a client', removal('/1/d')],
-    ['by its expiry', { kind: 'expire', now: 5 } as const],
-  ])('%s leaves one piece of work at a time until there is none', (_how, request) => {
+    ['a client request', removal('/1/d')],
+    ['an expiry', { kind: 'expire', now: 5 } as const],
+  ])('defers one step at a time until it is done, after %s', (_how, request) => {
     const made = new Made();
     const { deferred, machine } = made;
     made.fill(3_500, 9);

@@ -21,8 +21,8 @@ function addEntry(
   return { index, term, kind: 'command', data, change: undefined };
 }
 
-describe('a second machine', () => {
-  it('gets its own commands, each once, with the term in which it was taken', () => {
+describe('a second state machine', () => {
+  it('receives each of its commands once, with the term of the entry', () => {
     const v3 = new Counter();
     const answers: unknown[] = [];
     const onRequest = (_id: unknown, answer: unknown): void => void answers.push(answer);
@@ -37,7 +37,7 @@ describe('a second machine', () => {
     expect([answers[0], answers[2]]).toEqual([5, 7]);
   });
 
-  it('has a section of its own in a snapshot, behind that of v2', () => {
+  it('gets its own snapshot section after the v2 section', () => {
     const applier = new Applier(nobody, { v3: new Counter() });
     for (let i = 1; i <= 20; i += 1) applier.apply(setEntry(i, `key-${i}`, `value ${i}`));
     applier.apply(addEntry(21, 9));
@@ -50,7 +50,7 @@ describe('a second machine', () => {
     expect(other.store.hash()).toBe(applier.store.hash());
   });
 
-  it('without content leaves a snapshot byte for byte as release 697853d wrote it', () => {
+  it('keeps snapshots byte-identical to release 697853d while it is unused', () => {
     const v3 = new Counter();
     const applier = new Applier(nobody, { v3 });
     applier.apply(memberEntry(1, 'a1'));
@@ -70,7 +70,7 @@ describe('a second machine', () => {
     expect(v3.content.total).toBe(0);
   });
 
-  it('may take several parts for a command, which counts when the last one is done', () => {
+  it('runs a long command in steps, and takes effect after the last one', () => {
     const v3 = new Counter();
     const answers: unknown[] = [];
     const onRequest = (_id: unknown, answer: unknown): void => void answers.push(answer);
@@ -91,7 +91,7 @@ describe('a second machine', () => {
     expect(seen()).toEqual([false, 2, 3, [1, 3]]);
   });
 
-  it('that is not there stops a member, in words that say what to do', () => {
+  it('stops a member that lacks it, with an error that says what to do', () => {
     const applier = new Applier(nobody, { v3: new Counter() });
     applier.apply(addEntry(1, 1));
     const old = new Applier(nobody);
@@ -105,7 +105,7 @@ describe('a second machine', () => {
   });
 });
 
-describe('a cluster with a second machine', () => {
+describe('a cluster with a second state machine', () => {
   function counting(options = {}): { all: TestCluster; counters: Map<NodeId, Counter> } {
     const counters = new Map<NodeId, Counter>();
     const makeV3 = (id: NodeId): Counter => {
@@ -119,7 +119,7 @@ describe('a cluster with a second machine', () => {
   const write = (member: TestMember, amount = 1): Promise<unknown> =>
     member.server.backend.writeV3(add(amount));
 
-  it('answers where it was asked, and counts once what a dead leader may have taken', async () => {
+  it('responds on the requesting member, and applies a command only once after the leader dies', async () => {
     const { all, counters } = counting();
     const leader = await all.leader();
     await namesPublished(all, leader);
@@ -130,7 +130,7 @@ describe('a cluster with a second machine', () => {
     all.network.drops = (message, from, to) =>
       from === leader.id && to === one.id && message.kind === 'append';
     const asked = [write(one), write(one), write(other)];
-    await all.until('the other follower has them', () =>
+    await all.until('the second follower has applied the commands', () =>
       counters.get(other.id)?.content.total === 6 ? true : undefined,
     );
 
@@ -144,14 +144,14 @@ describe('a cluster with a second machine', () => {
     expect(counters.get(one.id)?.content.total).toBe(6);
   });
 
-  it('keeps its leader while a command takes long, and answers in the order of the log', async () => {
+  it('keeps its leader during a long command, and responds in log order', async () => {
     const { all, counters } = counting();
     const leader = await all.leader();
     const { backend } = leader.server;
     const { term, commitIndex } = backend.raft;
 
     const writes = [backend.writeV3(addSlowly(200)), write(leader)];
-    await all.until('both in the log', () =>
+    await all.until('both commands are committed', () =>
       backend.raft.commitIndex >= commitIndex + 2 ? true : undefined,
     );
     const read = backend.readBarrier().then(() => counters.get(leader.id)?.content.total);
@@ -161,7 +161,7 @@ describe('a cluster with a second machine', () => {
     expect(backend.raft.term).toBe(term);
   });
 
-  it('brings a member up to date by a snapshot, and restarts from one', async () => {
+  it('catches a member up with a snapshot, and restarts from a snapshot', async () => {
     const { all, counters } = counting({ snapshotCount: 20, keptEntries: 5 });
     const leader = await all.leader();
     await namesPublished(all, leader);

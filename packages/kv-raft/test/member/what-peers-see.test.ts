@@ -21,8 +21,8 @@ function started(member: LoneMember): string[] {
   return (member.peers.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }
 
-describe('the core', () => {
-  it('hears of each connection that begins or ends, and how a snapshot got there', async () => {
+describe('peer events reported to the core', () => {
+  it('reports connects, disconnects and the result of sending a snapshot', async () => {
     const member = new LoneMember();
 
     await member.up('b2');
@@ -38,7 +38,7 @@ describe('the core', () => {
     ]);
   });
 
-  it('takes parts of a large message for a sign of life', async () => {
+  it('treats chunks of a large message as heartbeats', async () => {
     const member = new LoneMember();
     await member.follows();
     for (let i = 0; i < 40; i += 1) {
@@ -51,8 +51,8 @@ describe('the core', () => {
   });
 });
 
-describe('the transport', () => {
-  it('knows who has published its name in an entry that is not applied yet, from the disk or the leader', async () => {
+describe('updates to the transport', () => {
+  it('marks a peer as started by an unapplied publish entry, from disk or from the leader', async () => {
     const restarted = new LoneMember({}, [...firstMembers, published]);
     const member = new LoneMember();
     await member.follows();
@@ -65,7 +65,7 @@ describe('the transport', () => {
     expect(member.peers).toHaveLength(lists);
   });
 
-  it('hears that older members must stay away before such an entry is applied', async () => {
+  it('requires the v3 level of peers before a v3 entry is applied', async () => {
     const restarted = new LoneMember({ v3: new Counter() }, [...firstMembers, ofV3(4)]);
     const member = new LoneMember({ v3: new Counter() });
     await member.follows();
@@ -79,7 +79,7 @@ describe('the transport', () => {
     ]);
   });
 
-  it('keeps a removed member for an election time-out without dialling it, and turns it away for good', async () => {
+  it('keeps a removed peer for one election timeout without dialing it, and marks it as removed', async () => {
     const member = new LoneMember();
     await member.follows();
     await member.gets([removal(4, 'c3')], 4);
@@ -95,7 +95,7 @@ describe('the transport', () => {
     expect(member.removed).toEqual(['c3']);
   });
 
-  it('does not get this member itself when that is removed', async () => {
+  it('omits the member itself from the peer list when it is removed', async () => {
     const member = new LoneMember();
     await member.follows();
     await member.gets([removal(4, 'a1')], 4);
@@ -104,7 +104,7 @@ describe('the transport', () => {
     expect(member.removed).toEqual(['a1']);
   });
 
-  it('is closed with the member, and no timer stays behind', async () => {
+  it('closes the transport and cancels all timers on close', async () => {
     const member = new LoneMember();
     await member.follows();
     await member.gets([removal(4, 'c3')], 4);
@@ -115,8 +115,8 @@ describe('the transport', () => {
   });
 });
 
-describe('a write at a follower', () => {
-  it('goes to the next leader as soon as that is known, whatever the disk does', async () => {
+describe('a write on a follower', () => {
+  it('is sent to a new leader immediately, even while the disk is blocked', async () => {
     const member = new LoneMember();
     await member.follows();
     void member.server.backend.write(set('key'));
@@ -129,7 +129,7 @@ describe('a write at a follower', () => {
     expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
-  it('is sent again when the connection to the leader has ended, not when another one has', async () => {
+  it('is resent after the leader disconnects, but not after another peer does', async () => {
     const member = new LoneMember();
     await member.follows();
     void member.server.backend.write(set('key'));
@@ -143,7 +143,7 @@ describe('a write at a follower', () => {
     expect([first.length, ofAnother.length, member.take('propose').length]).toEqual([1, 0, 1]);
   });
 
-  it('is sent again without an answer after two election time-outs, a question for a read after one', async () => {
+  it('is resent after two election timeouts, and a ReadIndex request after one', async () => {
     const member = new LoneMember();
     await member.follows();
     const ask = async (): Promise<void> => {

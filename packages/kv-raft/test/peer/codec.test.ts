@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';
 import { codeOf } from '../support/code-of.js';
 
-it('a frame of rubbish is refused with a code, whatever its type', () => {
+it('decodes a random frame of any type or throws a coded error', () => {
   const allowed = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];
   fc.assert(
     fc.property(fc.nat({ max: 40 }), fc.uint8Array({ maxLength: 80 }), (type, bytes) => {

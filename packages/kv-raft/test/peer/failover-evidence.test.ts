@@ -44,13 +44,13 @@ async function settled(): Promise<void> {
   const start = systemClock.now();
   await poll(() => (systemClock.now() - start > 110 ? true : undefined), {
     clock: systemClock,
-    what: 'an older connection',
+    what: 'the connection to be 110 ms old',
     timeoutMs: 10_000,
   });
 }
 
-describe('a peer that says nothing', () => {
-  it('stays connected for as long as it is told, and is asked to speak', async () => {
+describe('a silent peer', () => {
+  it('is pinged, and stays connected until silenceMs has elapsed', async () => {
     const clock = new ManualClock();
     const a = await startPeer('a', { electionTimeoutMs: 1_000, silenceMs: 60_000, clock });
     const b = await listenRaw();
@@ -72,9 +72,9 @@ describe('a peer that says nothing', () => {
   });
 });
 
-describe('evidence that the process of a peer is gone', () => {
+describe('detecting that a peer has exited', () => {
   it.each(['resetAndDestroy', 'end'] as const)(
-    'is a connection that ended with %s and a refused dial, told once',
+    'reports the exit once when %s() is followed by a refused dial',
     async (ending) => {
       const { a, b } = await dialling();
       await established(a, b);
@@ -89,7 +89,7 @@ describe('evidence that the process of a peer is gone', () => {
     },
   );
 
-  it('is not a refused dial to a peer that was never connected', async () => {
+  it('ignores a refused dial to a peer that was never connected', async () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     const { url } = b;
@@ -101,7 +101,7 @@ describe('evidence that the process of a peer is gone', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('is not a lost connection whose next dial is answered', async () => {
+  it('does not report an exit if the redial succeeds', async () => {
     const { a, b } = await dialling();
     await established(a, b);
 
@@ -111,7 +111,7 @@ describe('evidence that the process of a peer is gone', () => {
     expect(a.events.lines).toEqual(['up b', 'down b lost', 'up b']);
   });
 
-  it('is not a dial that is accepted and closed before hello: that is tried again', async () => {
+  it('redials without reporting an exit if a dial is closed before the handshake', async () => {
     const { a, b } = await dialling();
     await established(a, b);
     await settled();
@@ -124,7 +124,7 @@ describe('evidence that the process of a peer is gone', () => {
     expect(a.events.lines).toEqual(['up b', 'down b lost', 'up b']);
   });
 
-  it('is still the refusal behind such a close, as of a process that is just dying, and is looked for at once', async () => {
+  it('redials immediately after a dial is reset, and reports the exit if that dial is refused', async () => {
     const clock = new ManualClock();
     const { a, b } = await dialling(5_000, clock);
     await established(a, b);
@@ -138,7 +138,7 @@ describe('evidence that the process of a peer is gone', () => {
     await a.events.until('down b refused');
   });
 
-  it('is not a refusal after this side itself gave the connection up for its silence', async () => {
+  it('does not report an exit after this side closed a silent connection', async () => {
     const { a, b } = await dialling(200);
     await established(a, b);
     b.stop();

@@ -15,8 +15,8 @@ import {
 } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
 
-describe('a peer that dials', () => {
-  it('is let in when cluster, addressee and protocol are right', async () => {
+describe('an incoming handshake', () => {
+  it('is accepted if the cluster, recipient and protocol match', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -34,10 +34,10 @@ describe('a peer that dials', () => {
       'cluster-mismatch',
       'cluster ID mismatch: this member belongs to c1, not to c2',
     ],
-    ['another addressee', { to: 'z' }, 'wrong-addressee', 'this is member a, not z'],
+    ['another recipient', { to: 'z' }, 'wrong-addressee', 'this is member a, not z'],
     ['another protocol', { protocol: 2 }, 'protocol', 'protocol version 2 is not supported'],
     ['a removed member', { from: 'gone' }, 'removed', 'member gone was removed from the cluster'],
-  ])('is refused with a reason when it names %s', async (_what, hello, reason, message) => {
+  ])('is rejected with a reason if it names %s', async (_what, hello, reason, message) => {
     const a = await startPeer('a');
     a.transport.setRemoved(new Set(['gone']));
     const raw = await dialRaw(a.port);
@@ -52,7 +52,7 @@ describe('a peer that dials', () => {
     ]);
   });
 
-  it('is complained of once a minute, however often it comes', async () => {
+  it('logs only one warning for repeated rejections', async () => {
     const a = await startPeer('a');
 
     for (let i = 0; i < 3; i += 1) {
@@ -64,7 +64,7 @@ describe('a peer that dials', () => {
     expect(a.log.lines).toHaveLength(1);
   });
 
-  it('may have its first bytes cut anywhere', async () => {
+  it('is accepted if it arrives one byte at a time', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     raw.socket.setNoDelay(true);
@@ -77,7 +77,7 @@ describe('a peer that dials', () => {
     expect(await raw.answer()).toEqual({ ok: true });
   });
 
-  it('may send its first frames together with its hello', async () => {
+  it('delivers frames that arrive together with the hello', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     const round = Buffer.alloc(8);
@@ -90,7 +90,7 @@ describe('a peer that dials', () => {
   });
 });
 
-describe('the clock of a peer that is dialled', () => {
+describe('the clock check in an outgoing handshake', () => {
   const warning = 'the clocks of two members differ: keys may expire early or late';
 
   /**
@@ -113,23 +113,29 @@ describe('the clock of a peer that is dialled', () => {
     return a.log.lines.map(({ level, message, fields }) => [level, message, fields]);
   }
 
-  it.each([0, 400, 60_000])('is no other one when its answer took %i ms', async (lateMs) => {
-    expect(await warnings({ lateMs, offMs: 0 })).toEqual([]);
-  });
+  it.each([0, 400, 60_000])(
+    'does not warn when the clocks agree and the response takes %i ms',
+    async (lateMs) => {
+      expect(await warnings({ lateMs, offMs: 0 })).toEqual([]);
+    },
+  );
 
   it.each([
     [60_000, 60_000],
     [-60_000, 60_000],
     [-900, undefined],
-  ])('is told when it is more than a second off: %i ms', async (offMs, differenceMs) => {
-    expect(await warnings({ lateMs: 0, offMs })).toEqual(
-      differenceMs === undefined ? [] : [['warn', warning, { peer: 'b', differenceMs }]],
-    );
-  });
+  ])(
+    'warns only if the clocks differ by more than a second (%i ms)',
+    async (offMs, differenceMs) => {
+      expect(await warnings({ lateMs: 0, offMs })).toEqual(
+        differenceMs === undefined ? [] : [['warn', warning, { peer: 'b', differenceMs }]],
+      );
+    },
+  );
 });
 
-describe('a peer whose bytes take 800 ms to come', () => {
-  it('is dialled once', async () => {
+describe('a peer with 800 ms of one-way latency', () => {
+  it('is dialed only once', async () => {
     const clock = new ManualClock();
     const a = await startPeer('a', { clock, electionTimeoutMs: 1_000 });
     const b = await listenRaw();
@@ -144,7 +150,7 @@ describe('a peer whose bytes take 800 ms to come', () => {
     expect(b.connections).toHaveLength(1);
   });
 
-  it('keeps its own connection until its first bytes come, and is silent only after them', async () => {
+  it('gets a longer timeout for its first frame than for later ones', async () => {
     const clock = new ManualClock();
     const a = await startPeer('a', { clock, electionTimeoutMs: 1_000 });
     const raw = await dialRaw(a.port);
@@ -161,7 +167,7 @@ describe('a peer whose bytes take 800 ms to come', () => {
   });
 });
 
-describe('bytes that are no hello', () => {
+describe('bytes that are not a valid hello', () => {
   const hello = helloBytes({});
   const badSum = Buffer.from(hello);
   badSum.writeUInt8(badSum.readUInt8(20) ^ 1, 20);
@@ -170,14 +176,14 @@ describe('bytes that are no hello', () => {
   const badSnapshot = { term: 1, meta: { index: 'x', term: 1, voters: [] } };
 
   it.each([
-    ['a wrong magic', Buffer.from([0, 1, 2, 3, 4, 5])],
+    ['wrong magic bytes', Buffer.from([0, 1, 2, 3, 4, 5])],
     ['a hello with a wrong checksum', badSum],
-    ['a frame of an absurd size', oversize],
-    ['a hello that is no JSON', notJson],
-    ['a hello without names', Buffer.concat([magic, frame(frameType.hello, Buffer.from('{}'))])],
-    ['another frame than hello', Buffer.concat([magic, frame(frameType.ping)])],
-    ['a snapshot without a number', helloBytes({ snapshot: badSnapshot })],
-  ])('(%s) end the connection, and nobody is told', async (_what, bytes) => {
+    ['an oversized frame', oversize],
+    ['a hello with invalid JSON', notJson],
+    ['a hello without IDs', Buffer.concat([magic, frame(frameType.hello, Buffer.from('{}'))])],
+    ['a frame of another type', Buffer.concat([magic, frame(frameType.ping)])],
+    ['a snapshot with a non-numeric index', helloBytes({ snapshot: badSnapshot })],
+  ])('close the connection without a response or an event (%s)', async (_what, bytes) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -188,7 +194,7 @@ describe('bytes that are no hello', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('that stop in the middle end the connection soon', async () => {
+  it('time out if they stop in the middle of a hello', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -198,7 +204,7 @@ describe('bytes that are no hello', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('but look like HTTP get an HTTP answer on the same port', async () => {
+  it('are served as HTTP on the same port if they are an HTTP request', async () => {
     const a = await startPeer('a', {
       httpHandler: (request, response) =>
         response.end(`${request.method ?? ''} ${request.url ?? ''}`),
@@ -209,7 +215,7 @@ describe('bytes that are no hello', () => {
     expect(await response.text()).toBe('GET /members');
   });
 
-  it('and look like nothing at all get HTTP 400', async () => {
+  it('get HTTP 400 if they match neither protocol', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -227,9 +233,9 @@ describe('a connected peer', () => {
 
   it.each([
     ['a damaged frame', badSum, 'a frame is damaged: its checksum does not match'],
-    ['a frame of an absurd size', Buffer.from([0x7f, 0, 0, 0, 0, 0, 0, 0, 0]), 'is not allowed'],
-    ['a message that cannot be read', append, 'a frame does not contain a well-formed message'],
-  ])('that sends %s loses its connection and nothing else', async (_what, bytes, reason) => {
+    ['an oversized frame', Buffer.from([0x7f, 0, 0, 0, 0, 0, 0, 0, 0]), 'is not allowed'],
+    ['a malformed message', append, 'a frame does not contain a well-formed message'],
+  ])('is disconnected, with no other effect, if it sends %s', async (_what, bytes, reason) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes({}));
@@ -242,7 +248,7 @@ describe('a connected peer', () => {
     expect(JSON.stringify(a.log.lines)).toContain(reason);
   });
 
-  it('that says nothing for an election time-out loses its connection', async () => {
+  it('is disconnected after an election timeout of silence', async () => {
     const a = await startPeer('a', { electionTimeoutMs: 100 });
     const raw = await dialRaw(a.port);
     raw.socket.write(Buffer.concat([helloBytes({}), frame(frameType.ping)]));
@@ -253,7 +259,7 @@ describe('a connected peer', () => {
     expect(JSON.stringify(a.log.lines)).toContain('silent');
   });
 
-  it('that dials again replaces its connection once, and is not dialled for it', async () => {
+  it('replaces its connection by dialing again, without triggering a redial', async () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
@@ -273,7 +279,7 @@ describe('a connected peer', () => {
     expect(second.socket.destroyed).toBe(false);
   });
 
-  it('keeps its connection when the hello of a dial comes that it gave up for that', async () => {
+  it('keeps its connection when the hello of its abandoned dial arrives late', async () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
@@ -289,7 +295,7 @@ describe('a connected peer', () => {
     expect(kept.socket.destroyed).toBe(false);
   });
 
-  it('tells which dial it gave up for a connection', async () => {
+  it('is told which dial was abandoned in favor of its connection', async () => {
     const b = await startPeer('b');
     const a = await listenRaw();
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
@@ -307,7 +313,7 @@ describe('a connected peer', () => {
     await own.closed;
   });
 
-  it('that does not read is given up before memory is', async () => {
+  it('has its messages dropped once the send queue is full', async () => {
     const a = await startPeer('a', { electionTimeoutMs: 60_000 });
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes({}));
@@ -323,7 +329,7 @@ describe('a connected peer', () => {
   });
 });
 
-it('closing ends every connection, also those that have said nothing yet', async () => {
+it('close() closes all connections, including those that have sent nothing', async () => {
   const a = await startPeer('a');
   const silent = await dialRaw(a.port);
   const begun = await dialRaw(a.port);
@@ -342,12 +348,12 @@ it('closing ends every connection, also those that have said nothing yet', async
   expect(a.transport.connected('b')).toBe(false);
 });
 
-describe('a peer that understands less than the cluster needs', () => {
+describe('a peer whose entry level is too low', () => {
   const message =
     'this cluster contains v3 data: start member b with etcd or etcd2 --enable-v3 of Corral ' +
     '0.2.0 or later';
 
-  it('is let in until then, and told what to start afterwards', async () => {
+  it('is accepted until a higher level is required, then rejected with upgrade instructions', async () => {
     const a = await startPeer('a', { level: 2 });
     const before = await dialRaw(a.port);
     before.socket.write(helloBytes({}));
@@ -365,7 +371,7 @@ describe('a peer that understands less than the cluster needs', () => {
     expect(await newer.answer()).toMatchObject({ ok: true, level: 2 });
   });
 
-  it('is not connected to when it answers', async () => {
+  it('is not connected when this member dials it', async () => {
     const a = await startPeer('a', { level: 2 });
     a.transport.requireLevel(2);
     const b = await startPeer('b');

@@ -6,7 +6,7 @@ import { dialRaw, frame, helloBytes } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
 import { cluster, tickMs, turns } from '../support/test-cluster.js';
 
-it('are noticed before they are complete', async () => {
+it('reports a large message before it has arrived completely', async () => {
   const a = await startPeer('a');
   a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
   const raw = await dialRaw(a.port);
@@ -18,7 +18,7 @@ it('are noticed before they are complete', async () => {
   await a.events.until('part from b');
 });
 
-it('count like heartbeats of the leader, and those of followers like answers', async () => {
+it('keeps the leader when only chunks of large messages arrive, in both directions', async () => {
   const three = cluster();
   const leader = await three.leader();
   const { term } = leader.server.backend.raft;

@@ -6,7 +6,7 @@ import { frameType } from '../../src/peer/codec.js';
 import { frameHeadBytes } from '../../src/peer/frame.js';
 import { Link } from '../../src/peer/link.js';
 
-it('the frames of one turn leave with one write', async () => {
+it('sends all frames of one event-loop iteration in a single write', async () => {
   const writes: number[] = [];
   const socket = new Duplex({
     read: () => undefined,

@@ -17,8 +17,8 @@ async function pair(): Promise<readonly [RealPeer, RealPeer]> {
   return peers;
 }
 
-describe('a snapshot for another member', () => {
-  it('comes over whole, however large, and no listener is left behind on the way', async () => {
+describe('sending a snapshot', () => {
+  it('transfers a large snapshot intact, without leaking event listeners', async () => {
     const [a, b] = await pair();
     const warnings: string[] = [];
     const onWarning = (warning: Error): void => void warnings.push(warning.name);
@@ -38,7 +38,7 @@ describe('a snapshot for another member', () => {
     expect(b.events.lines).toEqual(['up a', 'snapshot 40 of term 3 from a']);
   });
 
-  it('that breaks in the middle leaves nothing behind, and the next attempt succeeds', async () => {
+  it('leaves no partial file if reading fails midway, and succeeds on a retry', async () => {
     const [a, b] = await pair();
     a.snapshots.files.set(40, [Buffer.from('one'), Buffer.from('two'), Buffer.from('three')]);
     let reads = 0;
@@ -58,7 +58,7 @@ describe('a snapshot for another member', () => {
     expect(b.snapshots.text(40)).toBe('onetwothree');
   });
 
-  it('that cannot be stored there is reported as failed', async () => {
+  it('reports a failure if the receiver cannot store the snapshot', async () => {
     const [a, b] = await pair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
     b.snapshots.beforeChunk = (what) => {
@@ -72,7 +72,7 @@ describe('a snapshot for another member', () => {
     expect(JSON.stringify(b.log.lines)).toContain('no space left for a snapshot');
   });
 
-  it('is not sent twice at once to one member', async () => {
+  it('fails a second concurrent transfer to the same peer', async () => {
     const [a] = await pair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
 
@@ -85,7 +85,7 @@ describe('a snapshot for another member', () => {
     ]);
   });
 
-  it('is tried at every address of the member', async () => {
+  it("tries each of the peer's URLs", async () => {
     const [a, b] = await pair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
     const nobody = await listenRaw();
@@ -98,7 +98,7 @@ describe('a snapshot for another member', () => {
     await a.events.until('snapshot to b arrived');
   });
 
-  it('ends with this server, also while it waits for the other', async () => {
+  it('aborts on close, even while it waits for the handshake', async () => {
     const a = await startPeer('a');
     const silent = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [silent.url] }]);
@@ -113,10 +113,10 @@ describe('a snapshot for another member', () => {
   });
 });
 
-describe('a snapshot from another member', () => {
+describe('receiving a snapshot', () => {
   const offer = { snapshot: { term: 3, meta } };
 
-  it('counts only with its end', async () => {
+  it('discards a snapshot without an end frame', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes(offer));
@@ -131,7 +131,7 @@ describe('a snapshot from another member', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('with a damaged chunk leaves nothing behind', async () => {
+  it('discards a snapshot with a corrupt chunk', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     const bad = frame(frameType.snapshotChunk, Buffer.from('one'));
@@ -144,7 +144,7 @@ describe('a snapshot from another member', () => {
     expect(a.snapshots.files.size).toBe(0);
   });
 
-  it('is confirmed when it is stored, and only then', async () => {
+  it('confirms a complete snapshot after storing it', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 

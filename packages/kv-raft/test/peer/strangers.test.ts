@@ -15,8 +15,8 @@ async function greet(port: number, from: string): Promise<RawConnection> {
   return raw;
 }
 
-describe('ids that this member does not know', () => {
-  it('leave nothing behind when their connections end', async () => {
+describe('peers with unknown IDs', () => {
+  it('are forgotten when their connections close', async () => {
     const a = await startPeer('a');
 
     for (let i = 0; i < 100; i += 1) {
@@ -29,7 +29,7 @@ describe('ids that this member does not know', () => {
     expect(a.transport.stats()).toEqual([]);
   });
 
-  it('are let in up to a number; a member that is known always has its place', async () => {
+  it('are limited to 32, which does not affect known members', async () => {
     const a = await startPeer('a');
     a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
     const strangers = [];
@@ -52,8 +52,8 @@ describe('ids that this member does not know', () => {
   });
 });
 
-describe('connections that say nothing', () => {
-  it('make room: the log needs descriptors, and members have to come in', async () => {
+describe('idle connections', () => {
+  it('are evicted, to keep file descriptors free for the log and for members', async () => {
     const a = await startPeer('a');
     const member = await greet(a.port, 'b');
     await a.events.until('up b');
@@ -70,7 +70,7 @@ describe('connections that say nothing', () => {
 });
 
 describe('HTTP on the peer port', () => {
-  it('has ten seconds for its one exchange, however slowly it comes', async () => {
+  it('times out after ten seconds in total, even if bytes keep arriving', async () => {
     const clock = new ManualClock();
     const a = await startPeer('a', { clock });
     const slow = await dialRaw(a.port);
@@ -88,7 +88,7 @@ describe('HTTP on the peer port', () => {
     await Promise.all([slow.closed, idle.closed]);
   });
 
-  it('ends with its answer: a connection that is kept would be one less for members', async () => {
+  it('closes the connection after the response, to free it for members', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -98,7 +98,7 @@ describe('HTTP on the peer port', () => {
     expect(raw.text).toMatch(/^HTTP\/1\.1 404 Not Found\r\n(.*\r\n)*Connection: close\r\n/);
   });
 
-  it('takes no part in what members say to each other', async () => {
+  it('does not interfere with a later peer handshake', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     raw.socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');

@@ -41,7 +41,7 @@ const hostMessages: readonly HostMessage[] = [
 export function describeTransport(name: string, make: MakeTransports): void {
   async function pair(): Promise<readonly [ContractPeer, ContractPeer]> {
     const [a, b] = await make(['a', 'b']);
-    if (a === undefined || b === undefined) throw new Error('no pair');
+    if (a === undefined || b === undefined) throw new Error('expected two transports');
     onTestFinished(async () => {
       await Promise.all([a.transport.close(), b.transport.close()]);
     });
@@ -50,7 +50,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
   }
 
   describe(`transport: ${name}`, () => {
-    it('connects members that know each other, and says so once', async () => {
+    it('connects peers and reports each connection once', async () => {
       const [a, b] = await pair();
 
       expect(a.transport.connected('b')).toBe(true);
@@ -59,7 +59,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(a.events.lines).toEqual(['up b']);
     });
 
-    it('delivers every kind of message unaltered and in order', async () => {
+    it('delivers every kind of Raft message unaltered and in order', async () => {
       const [a, b] = await pair();
 
       a.transport.send(messages);
@@ -68,7 +68,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(b.events.messages).toEqual(messages);
     });
 
-    it('delivers every kind of request between hosts unaltered and in order', async () => {
+    it('delivers every kind of host message unaltered and in order', async () => {
       const [a, b] = await pair();
 
       for (const message of hostMessages) a.transport.sendHost('b', message);
@@ -77,7 +77,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(b.events.hostMessages).toEqual(hostMessages);
     });
 
-    it('drops what is for a member that it does not reach', async () => {
+    it('drops messages to an unreachable member', async () => {
       const [a, b] = await pair();
 
       a.transport.send([{ kind: 'timeoutNow', from: 'a', to: 'nobody', term: 1 }]);
@@ -89,7 +89,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(a.events.lines).toEqual(['up b']);
     });
 
-    it('brings a snapshot over, then announces it there and reports it here', async () => {
+    it('transfers a snapshot and notifies both sides', async () => {
       const [a, b] = await pair();
       const meta = { index: 40, term: 2, voters: ['a', 'b'] };
       a.snapshots.files.set(40, [Buffer.from('state '), Buffer.alloc(0), Buffer.from('of forty')]);
@@ -101,7 +101,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(b.snapshots.text(40)).toBe('state of forty');
     });
 
-    it('reports a snapshot for a member that it does not reach as failed', async () => {
+    it('reports a snapshot to an unreachable member as failed', async () => {
       const [a] = await pair();
       const meta = { index: 40, term: 2, voters: ['a'] };
 
@@ -110,7 +110,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       await a.events.until('snapshot to nobody failed');
     });
 
-    it('ends connections to members that are no peers any more', async () => {
+    it('closes the connection to a member that is no longer a peer', async () => {
       const [a, b] = await pair();
 
       a.transport.setPeers([]);
@@ -121,7 +121,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(isConnected).toBe(false);
     });
 
-    it('delivers what was sent just before its end', async () => {
+    it('delivers messages that were sent just before close', async () => {
       const [a, b] = await pair();
 
       a.transport.send([{ kind: 'timeoutNow', ...link }]);
@@ -131,7 +131,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
       expect(b.events.messages).toEqual([{ kind: 'timeoutNow', ...link }]);
     });
 
-    it('tells the others that it has gone, and nothing more arrives after its end', async () => {
+    it('disconnects its peers on close, and receives nothing afterward', async () => {
       const [a, b] = await pair();
 
       await a.transport.close();

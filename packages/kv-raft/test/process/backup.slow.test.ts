@@ -20,7 +20,7 @@ function etcdctl(endpoints: string, ...words: string[]): Promise<Ran> {
   return run(ownEtcdctl, words, { ETCDCTL_ENDPOINTS: endpoints });
 }
 
-it('etcdctl backup copies a running member, which goes on', async () => {
+it('backs up a running member with etcdctl, without disturbing it', async () => {
   await using directory = await temporaryDirectory();
   const [plan] = await planCluster(directory.path, ['one']);
   await using etcd2 = spawnEtcd2(plan!.words);
@@ -44,7 +44,7 @@ it('etcdctl backup copies a running member, which goes on', async () => {
   expect(bytes.filter((text) => text.includes('/1/later'))).toEqual([]);
 });
 
-describe('a backup of a member of three', () => {
+describe('a backup of one of three members', () => {
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   const copyOf = (name: string): string => join(directory.path, `copy-${name}`);
   const before: string[] = [];
@@ -78,7 +78,7 @@ describe('a backup of a member of three', () => {
     ['log', 0],
     ['snapshot', 1],
   ])(
-    'with its %s begins a cluster of one with --force-new-cluster, and that grows again',
+    'restores from its %s as a single-member cluster that can then add members',
     async (name, snapshotCount) => {
       const snapshots = await readdir(join(copyOf(name), 'member', 'snap'));
       const [fresh, second] = await planCluster(directory.path, [`copy-${name}`, `new-${name}`]);
@@ -124,7 +124,7 @@ it.each([
     ['--data-dir', '/nowhere', '--backup-dir', '/tmp/never'],
     'cannot back up /nowhere: it contains no member',
   ],
-])('etcd2 backup %j ends with 1 and says what is wrong', async (words, message) => {
+])('exits with 1 and explains the problem for etcd2 backup %j', async (words, message) => {
   let stderr = '';
 
   const code = await runBackup(words, (text) => (stderr += text));
@@ -133,7 +133,7 @@ it.each([
   expect(stderr).toContain(message);
 });
 
-it('etcd2 backup with a wrong flag ends with 2 and shows the right ones', async () => {
+it('exits with 2 and prints the usage when etcd2 backup gets an invalid argument', async () => {
   await using etcd2 = spawnEtcd2(['backup', '--data', '/d']);
   let extra = '';
 

@@ -9,7 +9,7 @@ import { EtcdLogWriter, memberChange } from '../support/etcd-files.js';
 import { settled, temporaryDirectory } from '../support/member.js';
 import { ownEtcdctl, run } from '../support/programs.js';
 
-it('etcd2 serves it from beside, and etcdctl backs it up', async () => {
+it('serves a real etcd’s data from a sibling directory, and backs it up with etcdctl', async () => {
   await using directory = await temporaryDirectory();
   const [plan, other] = await planCluster(directory.path, ['one', 'two']);
   const dataDir = join(directory.path, 'one');
@@ -31,7 +31,7 @@ it('etcd2 serves it from beside, and etcdctl backs it up', async () => {
   expect(copy.child.exitCode).toBeNull();
 });
 
-it('a removed member names the folders that it lived in, not those of the real etcd', async () => {
+it('logs a removed member’s imported directories, not those of the real etcd', async () => {
   await using directory = await temporaryDirectory();
   const [one, two] = await planCluster(directory.path, ['one', 'two']);
   const [dataDir, walDir] = [join(directory.path, 'one'), join(directory.path, 'log')];

@@ -48,7 +48,7 @@ describe('etcd with a configuration file', () => {
     await directory[Symbol.asyncDispose]();
   });
 
-  it('is an etcd 3.6 without the v2 API', async () => {
+  it('reports version 3.6 and does not serve the v2 API', async () => {
     expect((await get(url, '/version')).body).toBe(
       '{"etcdserver":"3.6.14","etcdcluster":"3.6.0","storage":"3.6.0"}',
     );
@@ -56,7 +56,7 @@ describe('etcd with a configuration file', () => {
     expect(await get(url, '/v2/members')).toMatchObject({ status: 404 });
   });
 
-  it('serves the v3 API within the limits of the file', async () => {
+  it('enforces the v3 limits from the file', async () => {
     using client = new V3Client(url);
     const put = { requestPut: { key: 'a', value: '1' } };
 
@@ -70,7 +70,7 @@ describe('etcd with a configuration file', () => {
     );
   });
 
-  it('tells health and figures, also where there is nothing else', async () => {
+  it('serves health checks and metrics, and nothing else on the metrics URL', async () => {
     using client = new V3Client(url);
     await client.call('leaseRevoke', { id: 5n }).catch(() => undefined);
 
@@ -97,13 +97,13 @@ describe('etcd with a configuration file', () => {
   });
 });
 
-describe('etcd that does not start', () => {
+describe('etcd startup errors', () => {
   const text = '# A comment\nname: one\nbcrypt-cost: 99\n';
   it.each([
     ['UTF-16LE', Buffer.from(`\uFEFF${text}`, 'utf16le')],
     ['UTF-16BE', Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-    ['CR line ends', Buffer.from(text.replaceAll('\n', '\r'))],
-  ])('has read the last setting of a configuration file with %s', async (_how, bytes) => {
+    ['CR line endings', Buffer.from(text.replaceAll('\n', '\r'))],
+  ])('parses a configuration file with %s up to its last setting', async (_how, bytes) => {
     const file = join(temporaryFolder(), 'etcd.yml');
     writeFileSync(file, bytes);
     await using failed = etcd('--config-file', file);
@@ -122,7 +122,7 @@ describe('etcd that does not start', () => {
     [['--config-file=/dev/zero'], 1, 'file /dev/zero: larger than the limit of 1 MiB'],
     [['--log-outputs=/none/log'], 1, 'cannot open the log file in -log-outputs: ENOENT'],
     [['--client-crl-file=/c'], 1, '-client-crl-file=/c is not supported: '],
-  ])('for %j says why', async (words, code, message) => {
+  ])('exits with an explanation for %j', async (words, code, message) => {
     await using failed = etcd(...words);
 
     expect(await failed.ended()).toBe(code);

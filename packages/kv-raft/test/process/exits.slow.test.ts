@@ -10,8 +10,8 @@ import type { Etcd2 } from '../support/etcd2.js';
 import { exchange, form, get, membersOf, parsed } from '../support/exchange.js';
 import { settled, singleMemberWords, temporaryDirectory } from '../support/member.js';
 
-describe('etcd2 that cannot start', () => {
-  it('for a wrong flag ends with 2, names the flag meant, and leaves nothing behind', async () => {
+describe('etcd2 startup errors', () => {
+  it('exits with 2 and suggests the right name for a misspelled flag', async () => {
     await using etcd2 = spawnEtcd2(['-listen-client-url', 'http://127.0.0.1:0']);
 
     expect(await etcd2.ended()).toBe(2);
@@ -21,7 +21,7 @@ describe('etcd2 that cannot start', () => {
     expect(etcd2.stdout()).toBe('');
   });
 
-  it('for half of a certificate pair ends with 1 and says so', async () => {
+  it('exits with 1 for a certificate without a key', async () => {
     await using etcd2 = spawnEtcd2([], { ETCD_CERT_FILE: '/tmp/x.pem' });
 
     expect(await etcd2.ended()).toBe(1);
@@ -31,7 +31,7 @@ describe('etcd2 that cannot start', () => {
     );
   });
 
-  it('for too few descriptors ends with 1 and names the remedy (E_DESCRIPTORS)', async () => {
+  it('exits with 1 and suggests a fix if the file descriptor limit is too low (E_DESCRIPTORS)', async () => {
     await using directory = await temporaryDirectory();
     const words = [process.execPath, etcd2Bin, ...singleMemberWords(directory.path)];
 
@@ -46,7 +46,7 @@ describe('etcd2 that cannot start', () => {
     );
   });
 
-  it('for a taken port ends with 1, names the address and the remedy', async () => {
+  it('exits with 1, naming the address and a fix, if a port is in use', async () => {
     await using directory = await temporaryDirectory();
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');
@@ -66,7 +66,7 @@ describe('etcd2 that cannot start', () => {
     });
   });
 
-  it('for a used-up token ends with 1, or becomes a proxy of the cluster, by flag', async () => {
+  it('exits with 1 or falls back to a proxy, as configured, if the discovery token is full', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['first']);
     await using first = spawnEtcd2(plan!.words);
@@ -108,7 +108,7 @@ describe('etcd2 that cannot start', () => {
     expect(first.child.exitCode).toBeNull();
   });
 
-  it('because another one uses its data directory ends with 1, and the other goes on', async () => {
+  it('exits with 1 if another process uses the data directory, which keeps running', async () => {
     await using directory = await temporaryDirectory();
     const words = singleMemberWords(directory.path);
     await using first = spawnEtcd2(words);
@@ -121,8 +121,8 @@ describe('etcd2 that cannot start', () => {
   });
 });
 
-describe('etcd2 that is told to end', () => {
-  it('by a signal stops in order and dies of it; the data is there at the next start', async () => {
+describe('etcd2 shutdown', () => {
+  it('shuts down cleanly on SIGTERM and SIGINT, dies from the signal, and keeps its data', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['one']);
     const signals = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;
@@ -148,7 +148,7 @@ describe('etcd2 that is told to end', () => {
     ]);
   });
 
-  it('while it waits for discovery, too', async () => {
+  it('exits on SIGTERM while it waits for discovery', async () => {
     await using directory = await temporaryDirectory();
     const words = singleMemberWords(directory.path);
     const at = words.indexOf('--initial-cluster');
@@ -161,7 +161,7 @@ describe('etcd2 that is told to end', () => {
     expect(await etcd2.ended()).toBe('SIGTERM');
   });
 
-  describe('by its own removal', () => {
+  describe('after removal from the cluster', () => {
     let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
     let plan: Awaited<ReturnType<typeof planCluster>>;
     const members = new Map<string, Etcd2>();
@@ -184,7 +184,7 @@ describe('etcd2 that is told to end', () => {
     it.each([
       [0, 'b'],
       [3, 'c'],
-    ])('ends with %d and says what to do with its data', async (code, name) => {
+    ])('exits with %d and logs that its data directory must be removed', async (code, name) => {
       const { url } = plan.find((member) => member.name === name)!;
       const removed = members.get(name)!;
       // Ask the member itself. It knows its name once it has published it, but the others learn it
@@ -215,7 +215,7 @@ describe('etcd2 that is told to end', () => {
 });
 
 describe('etcd2 with -log-package-levels', () => {
-  it('says of each package what its level lets through', async () => {
+  it('filters each package’s log lines by that package’s level', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['one']);
     const levels = 'etcdserver=ERROR,etcdmain=INFO';

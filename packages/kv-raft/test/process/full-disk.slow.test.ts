@@ -38,7 +38,7 @@ async function mount(directory: string, maker: string, options: string): Promise
     stream.on('data', (data: Buffer) => (said += data.toString('utf8')));
   }
   const isOver = (): boolean => said.includes('mounted\n') || holder.exitCode !== null;
-  await poll(() => isOver() || undefined, patience('a disk is mounted'));
+  await poll(() => isOver() || undefined, patience('the disk to be mounted'));
   if (holder.exitCode !== null) throw new Error(`no ${maker} here: ${said}`);
   return {
     folder: `/proc/${holder.pid ?? 0}/root${folder}`,
@@ -87,7 +87,7 @@ describe.each([
   ['ext4', '', `${ownNetwork}.3`],
 ] as const)('a member on a full %s (%s)', { concurrent: true }, (maker, options, address) => {
   it.skipIf(without[maker])(
-    'refuses writes, keeps what it acknowledged, starts again, and writes when there is space',
+    'rejects writes, keeps acknowledged ones across a restart, and resumes when there is space',
     async () => {
       await using directory = await temporaryDirectory();
       await using disk = await mount(directory.path, maker, options);
@@ -125,12 +125,15 @@ describe.each([
       const said = /ready to serve client requests|will start when space is available/;
       await poll(
         () => said.test(second.stderr()) || undefined,
-        patience('the member says how it is'),
+        patience('the member to report that it is ready or waiting for space'),
       );
 
       makeRoom(disk.folder);
       await second.logged('ready to serve client requests');
-      await poll(async () => (await put('after')) < 300 || undefined, patience('writes are taken'));
+      await poll(
+        async () => (await put('after')) < 300 || undefined,
+        patience('writes to be accepted'),
+      );
       const keys = parsed(await get(url, '/v2/keys/')).node?.nodes?.map(({ key }) => key);
 
       expect(acknowledged.filter((key) => !keys?.includes(`/${key}`))).toEqual([]);

@@ -8,7 +8,7 @@ import { get } from '../support/exchange.js';
 import { temporaryDirectory } from '../support/member.js';
 
 describe('SIGTERM to the leader', () => {
-  it('hands leadership over: no request of any client fails, none is lost', async () => {
+  it('transfers leadership without failing or losing any client request', async () => {
     await using directory = await temporaryDirectory();
     const quick = { ETCD_FAILOVER: 'quick' };
     const plan = await planCluster(directory.path, ['a', 'b', 'c']);
@@ -58,7 +58,7 @@ describe('SIGTERM to the leader', () => {
     const end = await processes[index]!.ended();
     const atEnd = written.size;
     await poll(() => (written.size > atEnd + 30 ? true : undefined), {
-      what: 'writes after the end',
+      what: 'writes after the leader has exited',
       timeoutMs: 15_000,
       clock: systemClock,
     });

@@ -5,7 +5,7 @@ import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { get } from '../support/exchange.js';
 import { settled, temporaryDirectory } from '../support/member.js';
 
-it('/debug/pprof/heap is a heap snapshot', async () => {
+it('serves a heap snapshot at /debug/pprof/heap', async () => {
   await using directory = await temporaryDirectory();
   const [{ url, words } = { url: '', words: [] }] = await planCluster(directory.path, ['one']);
   await using member = spawnEtcd2([...words, '--enable-pprof']);

@@ -50,7 +50,7 @@ async function tell(start: Start): Promise<Readonly<Record<string, unknown>>> {
   const added = await voter.call('memberAdd', { peerUrls: [b.peerUrl], isLearner: true });
   const id = added.member!.id;
   told['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
-  await note('promoted early', voter.call('memberPromote', { id }));
+  await note('promoted before catching up', voter.call('memberPromote', { id }));
   await note('another', voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }));
   start([...b.words, '-initial-cluster-state', 'existing']);
   await settled(b.url);
@@ -61,19 +61,19 @@ async function tell(start: Start): Promise<Readonly<Record<string, unknown>>> {
   };
   await poll(hasName, { what: 'the name of the learner', timeoutMs: 30_000, clock: systemClock });
 
-  await note('read there', learner.call('range', { key: 'k' }));
+  await note('linearizable read on learner', learner.call('range', { key: 'k' }));
   const { kvs } = await learner.call('range', { key: 'k', serializable: true });
-  told['plain read there'] = kvs.map(({ value }) => value);
-  await note('written there', learner.call('put', { key: 'k', value: 'w' }));
-  told['code there'] = await learner
+  told['serializable read on learner'] = kvs.map(({ value }) => value);
+  await note('write on learner', learner.call('put', { key: 'k', value: 'w' }));
+  told['gRPC code on learner'] = await learner
     .call('put', { key: 'k' })
     .catch((error: unknown) => (error as CallFailure).code);
-  await note('listed there', learner.call('memberList', {}));
-  await note('promoted there', learner.call('memberPromote', { id }));
-  told['status there'] = (await learner.call('status', {})).isLearner;
-  told['health there'] = (await get(b.url, '/health')).status;
-  told['v2 there'] = (await get(b.url, '/v2/members')).body.includes('earner');
-  await note('made to lead', voter.call('moveLeader', { targetId: id }));
+  await note('member list on learner', learner.call('memberList', {}));
+  await note('promote on learner', learner.call('memberPromote', { id }));
+  told['status on learner'] = (await learner.call('status', {})).isLearner;
+  told['health on learner'] = (await get(b.url, '/health')).status;
+  told['v2 members mention learners'] = (await get(b.url, '/v2/members')).body.includes('earner');
+  await note('leadership transfer to learner', voter.call('moveLeader', { targetId: id }));
 
   await note('promoted', voter.call('memberPromote', { id }));
   await note('promoted again', voter.call('memberPromote', { id }));
@@ -94,19 +94,19 @@ const story = {
     ['', true],
     ['a', false],
   ],
-  'promoted early': 'can only promote a learner member which is in sync with leader',
+  'promoted before catching up': 'can only promote a learner member which is in sync with leader',
   another: 'too many learner members in cluster',
-  'read there': unserved,
-  'plain read there': ['v'],
-  'written there': unserved,
+  'linearizable read on learner': unserved,
+  'serializable read on learner': ['v'],
+  'write on learner': unserved,
   // This code (FailedPrecondition) makes 3.6 clients fail over to the next member.
-  'code there': 9,
-  'listed there': unserved,
-  'promoted there': unserved,
-  'status there': true,
-  'health there': 200,
-  'v2 there': false,
-  'made to lead': 'bad leader transferee',
+  'gRPC code on learner': 9,
+  'member list on learner': unserved,
+  'promote on learner': unserved,
+  'status on learner': true,
+  'health on learner': 200,
+  'v2 members mention learners': false,
+  'leadership transfer to learner': 'bad leader transferee',
   promoted: 'done',
   'promoted again': 'can only promote a learner member',
   listed: [
@@ -116,11 +116,11 @@ const story = {
 };
 
 describe('a learner', () => {
-  it('gets the log, serves little, and votes when it is promoted', async () => {
+  it('replicates the log, rejects most requests, and becomes a voter when promoted', async () => {
     expect(await tell(startOurs)).toEqual(story);
   });
 
-  it.runIf(etcdFound)('does the same in etcd 3.4', async () => {
-    expect(await tell(startReal)).toEqual({ ...story, 'code there': 14 });
+  it.runIf(etcdFound)('behaves the same in etcd 3.4', async () => {
+    expect(await tell(startReal)).toEqual({ ...story, 'gRPC code on learner': 14 });
   });
 });

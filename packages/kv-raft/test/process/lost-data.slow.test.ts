@@ -10,21 +10,21 @@ import { temporaryDirectory } from '../support/member.js';
 
 const soon = { clock: systemClock, timeoutMs: 30_000 };
 
-it('does not elect one that lacks what it had acknowledged itself, in no later life either', async () => {
+it('exits on every restart rather than elect a peer that lacks writes it had acknowledged', async () => {
   await using directory = await temporaryDirectory();
   const [leads, stale, empty] = await planCluster(directory.path, ['leads', 'stale', 'empty']);
   {
     await using first = spawnEtcd2(leads!.words);
     await using second = spawnEtcd2(stale!.words);
     await using third = spawnEtcd2(empty!.words);
-    await poll(() => knowsThree(stale!.url), { ...soon, what: 'three that have started' });
+    await poll(() => knowsThree(stale!.url), { ...soon, what: 'all three members to start' });
     await second[Symbol.asyncDispose]();
     // The stopped member may have been the leader, so writes can fail until a new one is elected.
     const write = async (): Promise<true | undefined> => {
       const { status } = await form(leads!.url, 'PUT', '/v2/keys/acknowledged', 'value=1');
       return status < 300 ? true : undefined;
     };
-    await poll(write, { ...soon, what: 'a write that is acknowledged' });
+    await poll(write, { ...soon, what: 'an acknowledged write' });
     await Promise.all([first, third].map((one) => one[Symbol.asyncDispose]()));
   }
   rmSync(join(directory.path, 'empty'), { recursive: true });
@@ -35,7 +35,7 @@ it('does not elect one that lacks what it had acknowledged itself, in no later l
   const endOf = ({ child }: Etcd2): Promise<unknown> =>
     poll(() => child.exitCode ?? second.log().find(({ msg }) => msg === 'leader elected'), {
       ...soon,
-      what: 'the end of the member, or a leader',
+      what: 'the member to exit, or a leader to be elected',
     });
 
   expect(await endOf(alone)).toBe(1);

@@ -49,8 +49,8 @@ async function count(url: string): Promise<number> {
   return ((await answer.json()) as { node: { nodes: unknown[] } }).node.nodes.length;
 }
 
-describe('data of the v2 API', () => {
-  it('goes from the release to this version and back, snapshots and log', async () => {
+describe('compatibility of v2 data with an older release', () => {
+  it('survives an upgrade and a downgrade, in both snapshots and the log', async () => {
     const { released, member } = await prepare();
     const first = await serve(member, released);
     await put(member.url, 0, 120);
@@ -68,8 +68,8 @@ describe('data of the v2 API', () => {
   });
 });
 
-describe('data of the v3 API', () => {
-  it('begin before each member has started; the release is turned away with the reason', async () => {
+describe('compatibility of v3 data with an older release', () => {
+  it('accepts v3 writes before all members have started, then rejects the older release with a reason', async () => {
     const { folder, released } = await prepare();
     const [one, two, late] = await planCluster(folder, ['a', 'b', 'c']);
     const started = [one!, two!].map(({ words }) => spawnEtcd2([...words, '--enable-v3']));
@@ -89,7 +89,7 @@ describe('data of the v3 API', () => {
     expect(reason).toMatch(/start member \w+ with etcd or etcd2 --enable-v3 of Corral 0\.2\.0/);
   });
 
-  it('is refused by the release, which names the version that it needs', async () => {
+  it('is rejected by the older release, which names the required version', async () => {
     const { folder, released, member } = await prepare();
     const data = encodeRequest({ session: 7, sequence: 1, low: 1 }, { kind: 'v3', ...add(1) });
     const command = { index: 2, term: 1, kind: 'command', data, change: undefined } as const;

@@ -18,7 +18,7 @@ const separates = spawnSync(apart[0]!, [...apart.slice(1), 'true'], { encoding: 
 const canSeparate = separates.status === 0;
 if (!canSeparate) {
   const why = separates.error?.message ?? separates.stderr.trim();
-  console.log(`no pid name spaces here (${why}): stores that do not see each other are not tested`);
+  console.log(`PID namespaces are unavailable (${why}): skipping the tests of isolated members`);
 }
 
 const lockedText = 'is in use by process';
@@ -54,32 +54,35 @@ function single({ name, peerUrl }: ClusterMember): string[] {
 async function ended(one: Etcd2 | Apart): Promise<void> {
   const { child } = one;
   await poll(() => child.exitCode ?? child.signalCode ?? undefined, {
-    what: 'a process ends',
+    what: 'the process to exit',
     timeoutMs: 60_000,
     clock: systemClock,
   });
 }
 
-describe('a second store on one data directory', () => {
-  it.skipIf(!canSeparate)('is refused where it cannot see the first', async () => {
-    await using directory = await temporaryDirectory();
-    const [one, two] = await rivals(directory.path, 2);
-    await using first = spawnApart(one!.words);
-    await settled(one!.url);
-    await using second = spawnApart(two!.words);
+describe('a second member on the same data directory', () => {
+  it.skipIf(!canSeparate)(
+    'is rejected even if it cannot see the first member’s process',
+    async () => {
+      await using directory = await temporaryDirectory();
+      const [one, two] = await rivals(directory.path, 2);
+      await using first = spawnApart(one!.words);
+      await settled(one!.url);
+      await using second = spawnApart(two!.words);
 
-    await ended(second);
-    const written = await form(one!.url, 'PUT', '/v2/keys/a', 'value=1');
+      await ended(second);
+      const written = await form(one!.url, 'PUT', '/v2/keys/a', 'value=1');
 
-    expect(second.child.exitCode).toBe(1);
-    expect(second.log()).toContain(
-      `${join(directory.path, 'one')} is in use by process 1 in another container or on ` +
-        'another machine',
-    );
-    expect([written.status, first.child.exitCode]).toEqual([201, null]);
-  });
+      expect(second.child.exitCode).toBe(1);
+      expect(second.log()).toContain(
+        `${join(directory.path, 'one')} is in use by process 1 in another container or on ` +
+          'another machine',
+      );
+      expect([written.status, first.child.exitCode]).toEqual([201, null]);
+    },
+  );
 
-  it.skipIf(!canSeparate)('takes it over when the first was killed', async () => {
+  it.skipIf(!canSeparate)('takes over the directory after the first member is killed', async () => {
     await using directory = await temporaryDirectory();
     const [one, two] = await rivals(directory.path, 2);
     const first = spawnApart(one!.words);
@@ -94,7 +97,7 @@ describe('a second store on one data directory', () => {
     expect(second.child.exitCode).toBeNull();
   });
 
-  it('is refused while the first is stopped in its tracks', async () => {
+  it('is rejected while the first member is paused by SIGSTOP', async () => {
     await using directory = await temporaryDirectory();
     const [one, two] = await rivals(directory.path, 2);
     await using first = spawnEtcd2(one!.words);
@@ -106,7 +109,7 @@ describe('a second store on one data directory', () => {
     expect(second.stderr()).toContain(`${lockedText} ${first.child.pid ?? 0}.`);
   });
 
-  it('opens a copy of it, also after a power failure of the machine', async () => {
+  it('opens a copy of the directory, even with a lock from a previous boot', async () => {
     await using directory = await temporaryDirectory();
     const [one, two] = await rivals(directory.path, 2);
     const first = spawnEtcd2(one!.words);
@@ -130,7 +133,7 @@ describe('a second store on one data directory', () => {
   });
 });
 
-it('of ten stores that start at once on what a killed one left, one goes on', async () => {
+it('lets exactly one of ten concurrent members take over a killed member’s directory', async () => {
   await using directory = await temporaryDirectory();
   const plans = await rivals(directory.path, 10);
   const killed = spawnEtcd2(plans[0]!.words);
@@ -144,7 +147,7 @@ it('of ten stores that start at once on what a killed one left, one goes on', as
       const left = started.filter(({ child }) => child.exitCode === null);
       return left.length <= 1 ? left : undefined;
     },
-    { what: 'all but one have ended', timeoutMs: 60_000, clock: systemClock },
+    { what: 'all but one member to exit', timeoutMs: 60_000, clock: systemClock },
   );
 
   expect(running).toHaveLength(1);

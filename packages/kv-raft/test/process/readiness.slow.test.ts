@@ -41,8 +41,8 @@ async function put(url: string): Promise<void> {
   await client.call('put', { key: 'k', value: 'v' });
 }
 
-describe('etcd', () => {
-  it('is ready with a leader, its name and all keys, after a restart of all and as a new member', async () => {
+describe('etcd readiness', () => {
+  it('has a leader, its name and all keys when ready, also after a full restart and as a new member', async () => {
     await using directory = await temporaryDirectory();
     const plan = await planCluster(directory.path, ['a', 'b', 'c', 'd']);
     const first = plan.slice(0, 3);
@@ -67,7 +67,7 @@ describe('etcd', () => {
     expect(await found(newcomer, joined)).toEqual([true, true, ['v']]);
   });
 
-  it('is not ready while a majority is missing, and answers for its health alone', async () => {
+  it('only serves health checks until there is a quorum', async () => {
     await using directory = await temporaryDirectory();
     const [a, b] = (await planCluster(directory.path, ['a', 'b'])) as [
       ClusterMember,
@@ -78,7 +78,7 @@ describe('etcd', () => {
     await using one = start(a, '--listen-metrics-urls', figures);
     const health = await poll(() => get(figures, '/health').catch(() => undefined), {
       ...soon,
-      what: 'an answer for its health',
+      what: 'a health check response',
     });
     const asked = get(a.url, '/version');
 
@@ -92,7 +92,7 @@ describe('etcd', () => {
     expect((await asked).status).toBe(200);
   });
 
-  it('ends in order while it waits', async () => {
+  it('exits on SIGTERM while it waits for a quorum', async () => {
     await using directory = await temporaryDirectory();
     const [a] = await planCluster(directory.path, ['a', 'b']);
     await using one = start(a!);
@@ -105,7 +105,7 @@ describe('etcd', () => {
   });
 });
 
-it('etcd2 serves without a leader, as etcd 2.3 does, and says that it is ready when there is one', async () => {
+it('etcd2 serves clients without a leader, like etcd 2.3, but reports ready only once there is one', async () => {
   await using directory = await temporaryDirectory();
   const [a, b] = await planCluster(directory.path, ['a', 'b']);
   await using one = spawnEtcd2(a!.words);

@@ -22,7 +22,7 @@ const limitMs = 150_000;
 
 function loads(what: string, program: string, ...words: string[]): boolean {
   const { status } = spawnSync(program, words, { cwd: clients, env: cleanEnvironment() });
-  if (status !== 0) console.log(`${what} is not installed: what needs it is not tested`);
+  if (status !== 0) console.log(`${what} is not installed: skipping the tests that need it`);
   return status === 0;
 }
 
@@ -78,7 +78,7 @@ async function survive(rounds: number, program: string, ...words: string[]): Pro
     const acknowledged = (): number => output.split('acked ').length - 1;
     await poll(() => (acknowledged() >= rounds / 3 ? true : undefined), {
       ...waited,
-      what: 'some writes before the leader dies',
+      what: 'some writes before the leader is killed',
     });
     const leader = await leaderNow();
     await endChild(members.get(leader.name)!.child, 'SIGKILL');
@@ -120,9 +120,9 @@ async function readAll(url: string, keys: readonly string[]): Promise<Map<string
   return found;
 }
 
-describe('while the leader of three members is killed', () => {
+describe('real clients when the leader is killed', () => {
   it.runIf(etcdctlFound)(
-    'a script of etcdctl loses nothing that it was told of',
+    'loses no acknowledged write of a script that uses the real etcdctl',
     async () => {
       const story = await survive(scriptAcks, '/bin/sh', 'etcdctl.sh', 'etcdctl', '/sh');
 
@@ -134,7 +134,7 @@ describe('while the leader of three members is killed', () => {
   );
 
   it(
-    'a script of our own etcdctl loses nothing that it was told of',
+    'loses no acknowledged write of a script that uses Corral’s etcdctl',
     async () => {
       const own = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
 
@@ -148,7 +148,7 @@ describe('while the leader of three members is killed', () => {
   );
 
   it.runIf(pythonEtcdFound)(
-    'python-etcd counts under its lock, one holder at a time, and loses no count',
+    'keeps python-etcd’s lock exclusive and loses no increment',
     async () => {
       const story = await survive(acks, python, 'python-etcd.py');
 
@@ -162,7 +162,7 @@ describe('while the leader of three members is killed', () => {
   );
 
   it.runIf(nodeEtcdFound)(
-    'node-etcd loses nothing that it was told of, and its watcher sees every write in order',
+    'loses no acknowledged write of node-etcd, whose watcher sees all writes in order',
     async () => {
       const story = await survive(acks, process.execPath, 'node-etcd.cjs');
 

@@ -19,7 +19,7 @@ function etcdctl(...words: string[]): Promise<Ran> {
 }
 
 describe.runIf(etcdctlFound)('etcdctl', () => {
-  it('sets, gets, lists, makes, updates and removes', async () => {
+  it('sets, gets, lists, creates, updates and removes keys', async () => {
     const told = [
       await etcdctl('set', '/app/color', 'blue'),
       await etcdctl('get', '/app/color'),
@@ -53,7 +53,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
     ]);
   });
 
-  it('swaps and removes under conditions', async () => {
+  it('swaps and removes keys conditionally', async () => {
     await etcdctl('set', '/lock', 'mine');
 
     const wrong = await etcdctl('set', '--swap-with-value', 'yours', '/lock', 'stolen');
@@ -68,7 +68,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
     expect(removed.code).toBe(0);
   });
 
-  it('watches', async () => {
+  it('watches keys', async () => {
     const watching = etcdctl('watch', '--recursive', '/watched');
     // etcdctl does not report when its watch is established, so keep writing until it sees an event.
     const done = watching.then(() => true);
@@ -83,7 +83,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
     expect(await watching).toEqual({ code: 0, stdout: '[set] /watched/key\nseen\n', stderr: '' });
   });
 
-  it('lists members and tells their health', async () => {
+  it('lists members and reports their health', async () => {
     const list = await etcdctl('member', 'list');
     const health = await etcdctl('cluster-health');
 
@@ -98,7 +98,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
     expect(health.stdout).toMatch(/\ncluster is healthy\n$/);
   });
 
-  it('adds, moves and removes a member', async () => {
+  it('adds, updates and removes a member', async () => {
     const added = await etcdctl('member', 'add', 'd', 'http://127.0.0.1:9');
     const id = /with ID (\w+) to cluster/.exec(added.stdout)?.[1] ?? '';
     const moved = await etcdctl('member', 'update', id, 'http://127.0.0.1:8');
@@ -117,7 +117,7 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
 });
 
 describe.runIf(etcdFound)('a real etcd proxy', () => {
-  it('in front of our cluster serves reads, writes and watches', async () => {
+  it('forwards reads, writes and watches to a Corral cluster', async () => {
     const [port = 0] = await freePorts(1);
     const url = `http://127.0.0.1:${port}`;
     const initialCluster = plan.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
@@ -165,8 +165,8 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
   });
 });
 
-describe.runIf(etcdFound)('a real etcd that takes us for a peer', () => {
-  it('is refused with a message, and neither side harms the other', async () => {
+describe.runIf(etcdFound)('a real etcd configured as a peer', () => {
+  it('is rejected with a log message, and both servers keep running', async () => {
     const [ours, theirs] = await planCluster(join(cluster.folder, 'mixed'), ['ours', 'theirs']);
     const words = theirs!.words.map((word) => word.replace(/^-(?=[a-z])/, '--'));
     const etcd = spawn('etcd', [...words, '--enable-v2'], {
@@ -179,7 +179,7 @@ describe.runIf(etcdFound)('a real etcd that takes us for a peer', () => {
     try {
       const line = await etcd2.logged('a real etcd member is trying to join this cluster');
       await poll(() => (theirLog.includes(ours!.peerUrl.slice(7)) ? true : undefined), {
-        what: 'the other side to say so',
+        what: 'the real etcd to log the failed peer',
         timeoutMs: 15_000,
         clock: systemClock,
       });

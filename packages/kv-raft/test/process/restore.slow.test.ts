@@ -109,10 +109,10 @@ function valuesIn({ key = '/', value, nodes = [] }: V2Node): readonly string[] {
   return [...(value === undefined ? [] : [`${key} ${value}`]), ...nodes.flatMap(valuesIn)];
 }
 
-describe('a new cluster begins with all that there was', () => {
+describe('seeding a new cluster', () => {
   let whole: { readonly v3: unknown; readonly v2: Served };
 
-  it('in the backup of a member that ran, for both APIs', async () => {
+  it('restores v2 and v3 data from the backup of a running member', async () => {
     const dataDir = join(directory.path, 'running');
     const source = await startOn(dataDir, ['--enable-v3']);
     const url = source.clientUrls[0]!;
@@ -154,37 +154,42 @@ describe('a new cluster begins with all that there was', () => {
     expect(JSON.parse(user.body)).toMatchObject({ user: 'alice', roles: [{ role: 'app' }] });
   });
 
-  it.runIf(etcdFound && etcdctlFound)('in that backup, as a real etcd takes it', async () => {
-    const folder = join(directory.path, 'for-etcd');
-    mkdirSync(folder);
-    const tools = { clock: systemClock, logger: silentLogger };
-    const files = await writeForEtcd(join(directory.path, 'copy'), folder, tools);
-    const dataDir = join(directory.path, 'etcd');
-    const flags = ['snapshot', 'restore', files.snapshot!, '--data-dir', dataDir];
-    expect(await run('etcdctl', flags, { ETCDCTL_API: '3' })).toMatchObject({ code: 0 });
-    await using etcd = await startEtcd(['--data-dir', dataDir]);
-    const { path, hidden } = files.v2Keys!;
-    const named = hidden.flatMap((key) => ['--hidden', key]);
-    const words = ['--no-sync', '--endpoints', etcd.url, 'import', '--snap', path, ...named];
-    expect(await run(ownEtcdctl, words)).toMatchObject({ code: 0 });
+  it.runIf(etcdFound && etcdctlFound)(
+    'exports the same backup in a form that a real etcd can restore',
+    async () => {
+      const folder = join(directory.path, 'for-etcd');
+      mkdirSync(folder);
+      const tools = { clock: systemClock, logger: silentLogger };
+      const files = await writeForEtcd(join(directory.path, 'copy'), folder, tools);
+      const dataDir = join(directory.path, 'etcd');
+      const flags = ['snapshot', 'restore', files.snapshot!, '--data-dir', dataDir];
+      expect(await run('etcdctl', flags, { ETCDCTL_API: '3' })).toMatchObject({ code: 0 });
+      await using etcd = await startEtcd(['--data-dir', dataDir]);
+      const { path, hidden } = files.v2Keys!;
+      const named = hidden.flatMap((key) => ['--hidden', key]);
+      const words = ['--no-sync', '--endpoints', etcd.url, 'import', '--snap', path, ...named];
+      expect(await run(ownEtcdctl, words)).toMatchObject({ code: 0 });
 
-    const later = join(folder, 'later');
-    mkdirSync(later);
-    const clock = { ...systemClock, wallTime: () => systemClock.wallTime() + 3_100_000_000_000 };
-    await writeForEtcd(join(directory.path, 'copy'), later, { ...tools, clock });
+      const later = join(folder, 'later');
+      mkdirSync(later);
+      const clock = { ...systemClock, wallTime: () => systemClock.wallTime() + 3_100_000_000_000 };
+      await writeForEtcd(join(directory.path, 'copy'), later, { ...tools, clock });
 
-    using client = new V3Client(etcd.url);
-    // Directories are not imported, so a key inherits its directory's expiration.
-    expect(readFileSync(path, 'utf8')).toMatch(/"lease":\{.*"below":\{"Value":"x","ExpireTime":"2/);
-    // Keys that expired while no cluster was running are not exported.
-    expect(readFileSync(join(later, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
-    expect(files.hasV2Users).toBe(true);
-    expect(await seen(client)).toEqual(whole.v3);
-    expect(valuesIn((await served(etcd.url)).tree)).toEqual(valuesIn(whole.v2.tree));
-    expect(parsed(await get(etcd.url, '/v2/keys/_hidden')).node?.value).toBe('h');
-  });
+      using client = new V3Client(etcd.url);
+      // Directories are not imported, so a key inherits its directory's expiration.
+      expect(readFileSync(path, 'utf8')).toMatch(
+        /"lease":\{.*"below":\{"Value":"x","ExpireTime":"2/,
+      );
+      // Keys that expired while no cluster was running are not exported.
+      expect(readFileSync(join(later, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
+      expect(files.hasV2Users).toBe(true);
+      expect(await seen(client)).toEqual(whole.v3);
+      expect(valuesIn((await served(etcd.url)).tree)).toEqual(valuesIn(whole.v2.tree));
+      expect(parsed(await get(etcd.url, '/v2/keys/_hidden')).node?.value).toBe('h');
+    },
+  );
 
-  it.runIf(etcdFound)('in a snapshot of a real etcd', async () => {
+  it.runIf(etcdFound)('restores the snapshot of a real etcd', async () => {
     await using source = await startEtcd();
     using client = new V3Client(source.url);
     await fill(client);
@@ -210,31 +215,32 @@ describe('a new cluster begins with all that there was', () => {
   });
 });
 
-describe('a start or a restore', () => {
+describe('--initial-data and snapshot restore', () => {
   const place = (name: string): string => join(directory.path, name);
   const to = (name: string): string => `--data-dir=${place(name)}`;
 
   it.each([
     [
-      'that are not there',
+      'that does not exist',
       () => place('none'),
       /cannot initialize the cluster from .* no such file/,
     ],
-    ['of the v3 API without it', () => file, /contains v3 keys: start all .* -enable-v3/],
-  ])(
-    'of a member with initial data %s is refused, and begins none',
-    async (_why, path, message) => {
-      const started = startOn(place('refused'), ['--initial-data', path()]);
+    [
+      'with v3 keys if the v3 API is disabled',
+      () => file,
+      /contains v3 keys: start all .* -enable-v3/,
+    ],
+  ])('rejects initial data %s, and creates no member', async (_why, path, message) => {
+    const started = startOn(place('refused'), ['--initial-data', path()]);
 
-      await expect(started).rejects.toMatchObject({
-        code: 'E_INITIAL_DATA',
-        message: expect.stringMatching(message) as string,
-      });
-      expect(existsSync(join(place('refused'), 'member'))).toBe(false);
-    },
-  );
+    await expect(started).rejects.toMatchObject({
+      code: 'E_INITIAL_DATA',
+      message: expect.stringMatching(message) as string,
+    });
+    expect(existsSync(join(place('refused'), 'member'))).toBe(false);
+  });
 
-  it('gives members with other data another cluster, so that they never meet', async () => {
+  it('derives the cluster ID from the data, so members with different data cannot join each other', async () => {
     const begun = async (name: string, ...words: string[]): Promise<string> => {
       let log = '';
       const code = await runRestore([to(name), ...words], (text) => (log += text));
@@ -248,7 +254,7 @@ describe('a start or a restore', () => {
     expect(await begun('without', file)).not.toBe(first);
   });
 
-  it('leaves revisions out, so that clients of the old cluster read anew', async () => {
+  it('bumps the revision, so that watches from the old cluster are canceled', async () => {
     const bump = ['--bump-revision', '1000000000', '--mark-compacted'];
     const ran = await snapshot('restore', file, to('bumped'), ...bump);
     const begun = ['--enable-v3', '--initial-data', file, '--bump-revision', '1000000000'];
@@ -279,7 +285,7 @@ describe('a start or a restore', () => {
     [['--bump-revision', '7'], '--bump-revision needs --mark-compacted'],
     [['--mark-compacted'], '--mark-compacted needs --bump-revision N'],
     [['--bump-revision=-1', '--mark-compacted'], 'invalid value "-1" for --bump-revision'],
-  ])('refuses %j', async (words, why) => {
+  ])('rejects %j', async (words, why) => {
     const ran = await restoreHere(file, to('never'), ...words);
 
     expect(ran.code).toBe(2);
@@ -287,7 +293,7 @@ describe('a start or a restore', () => {
     expect(existsSync(place('never'))).toBe(false);
   });
 
-  it('overwrites nothing', async () => {
+  it('does not overwrite an existing directory', async () => {
     const ran = await snapshot('restore', file, `--data-dir=${directory.path}`);
 
     expect([ran.code, ran.stdout]).toEqual([1, '']);
@@ -297,7 +303,7 @@ describe('a start or a restore', () => {
     expect(existsSync(join(directory.path, 'member'))).toBe(false);
   });
 
-  it('refuses a file that is damaged, cut off, missing or something else, and leaves nothing', async () => {
+  it('rejects a corrupt, truncated, missing or unrelated file, and leaves nothing behind', async () => {
     const damaged = place('damaged.db');
     copyFileSync(file, damaged);
     writeFileSync(damaged, 'x', { flag: 'r+' });
@@ -338,7 +344,7 @@ describe('a start or a restore', () => {
     expect(readdirSync(directory.path)).toEqual(left);
   });
 
-  it('takes a file whose hash is wrong when it is told to, with a log folder of its own', async () => {
+  it('restores a file without a hash with --skip-hash-check, into a separate WAL directory', async () => {
     const copy = place('copy.db');
     copyFileSync(file, copy);
     truncateSync(copy, statSync(copy).size - 32);

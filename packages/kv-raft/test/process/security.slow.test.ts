@@ -45,8 +45,8 @@ async function half(url: string, text: string): Promise<Socket> {
   return socket;
 }
 
-describe.runIf(canRun)('a member', () => {
-  it('keeps its files to itself, whatever the umask', async () => {
+describe.runIf(canRun)('member security', () => {
+  it('makes its files inaccessible to other users, whatever the umask', async () => {
     const { url, folder } = await start(0o000);
     await exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
@@ -56,7 +56,7 @@ describe.runIf(canRun)('a member', () => {
     expect(found.filter(([, mode]) => (mode & 0o077) !== 0)).toEqual([]);
   });
 
-  it('puts passwords and what they open into no log, figure or answer', async () => {
+  it('does not leak passwords or their hashes in logs, metrics or responses', async () => {
     const { member, url } = await start();
     const canary = 'canary-7f3a9c';
     const json = (path: string, body: unknown) =>
@@ -78,7 +78,7 @@ describe.runIf(canRun)('a member', () => {
     // The auth API is unavailable until the cluster has agreed on its version.
     await poll(
       async () => ((await get(url, '/v2/auth/enable')).status === 200 ? true : undefined),
-      { clock: systemClock, what: 'the version of the cluster', timeoutMs: 20_000 },
+      { clock: systemClock, what: 'the cluster version to be set', timeoutMs: 20_000 },
     );
     const made = await json('/v2/auth/users/root', { user: 'root', password: canary });
     const wrong = await json('/v2/auth/users/root', { user: 'other', password: canary });
@@ -115,7 +115,7 @@ describe.runIf(canRun)('a member', () => {
     }
   });
 
-  it('serves others while a thousand clients hold requests that they never finish', async () => {
+  it('keeps serving while 1,000 clients hold incomplete requests', async () => {
     const { url } = await start();
     const heads = [
       'GET /v2/keys/a HTTP/1.1\r\nHost: a\r\nX-Slow: ',

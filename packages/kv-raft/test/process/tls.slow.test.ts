@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { planCluster, spawnEtcd2 } from '../support/etcd2.js';
 import { temporaryDirectory } from '../support/member.js';
 
-it.runIf(opensslFound)('the built etcd2 serves clients by TLS', async () => {
+it.runIf(opensslFound)('serves clients over TLS from the built etcd2', async () => {
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');

@@ -61,7 +61,7 @@ async function trial(client: V3Client): Promise<string> {
   // probes would be rejected.
   await poll(async () => (await removeLearners(client)) || undefined, {
     ...soon,
-    what: 'the end of a learner',
+    what: 'the learner to be removed',
   });
   return 'done';
 }
@@ -74,7 +74,7 @@ async function removeLearners(client: V3Client): Promise<boolean> {
 }
 
 function untilTrial(client: V3Client, wanted: string): Promise<true> {
-  const what = `"${wanted}" for a change of members`;
+  const what = `"${wanted}" as the outcome of a membership change`;
   return poll(async () => ((await trial(client)) === wanted ? true : undefined), { ...soon, what });
 }
 
@@ -87,7 +87,7 @@ async function untilRefused(client: V3Client): Promise<void> {
   const write = () => client.call('put', { key: 'k', value: 'u' });
   await poll(async () => ((await outcome(write())) === 'done' ? true : undefined), {
     ...soon,
-    what: 'a write by those that are left',
+    what: 'the surviving members to accept a write',
   });
 }
 
@@ -99,36 +99,40 @@ async function tell([a, b, gone]: readonly ClusterMember[], client: V3Client) {
     outcome(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
   const path = `/v2/members/${idOf(b!)}`;
   return {
-    'remove one that runs': await remove(b!),
-    'the same by v2': (await exchange(a!.url, { method: 'DELETE', path })).status,
-    'add one': await outcome(client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] })),
+    'remove a running member': await remove(b!),
+    'remove a running member through v2': (await exchange(a!.url, { method: 'DELETE', path }))
+      .status,
+    'add a member': await outcome(client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] })),
     write: await outcome(client.call('put', { key: 'k', value: 'v' })),
-    'remove the one that is gone': await remove(gone!),
+    'remove the stopped member': await remove(gone!),
     'write again': await outcome(client.call('put', { key: 'k', value: 'w' })),
   };
 }
 
 const told = {
-  'remove one that runs': 'unhealthy cluster',
-  'the same by v2': 500,
-  'add one': 'unhealthy cluster',
+  'remove a running member': 'unhealthy cluster',
+  'remove a running member through v2': 500,
+  'add a member': 'unhealthy cluster',
   write: 'done',
-  'remove the one that is gone': 'done',
+  'remove the stopped member': 'done',
   'write again': 'done',
 };
 
-it.runIf(etcdFound)('etcd 3.4 keeps the majority that is left', async () => {
-  const { plan, started } = await startThree(startReal);
-  using client = new V3Client(plan[0]!.url);
-  await untilTrial(client, 'done');
+it.runIf(etcdFound)(
+  'etcd 3.4 rejects membership changes that would endanger the remaining quorum',
+  async () => {
+    const { plan, started } = await startThree(startReal);
+    using client = new V3Client(plan[0]!.url);
+    await untilTrial(client, 'done');
 
-  await endChild(started[2]!, 'SIGKILL');
-  await untilRefused(client);
+    await endChild(started[2]!, 'SIGKILL');
+    await untilRefused(client);
 
-  expect(await tell(plan, client)).toEqual(told);
-});
+    expect(await tell(plan, client)).toEqual(told);
+  },
+);
 
-it('our etcd does, too, and counts a member that is paused until it has ended', async () => {
+it('Corral rejects the same changes, and counts a paused member as healthy until it exits', async () => {
   const { plan, started } = await startThree(startOurs);
   using asker = new V3Client(plan[0]!.url);
   await untilTrial(asker, 'done');

@@ -41,7 +41,7 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
     expect(await etcdctl(plan, 'del', '--prefix', 'k/')).toBe('3\n');
   });
 
-  it('has users, who are let in by every member, and whose passwords are on no disk', async () => {
+  it('authenticates users on every member, and stores no plaintext password on disk', async () => {
     const password = 'a-word-that-nothing-else-has';
     const asRoot = ['--user', `root:${password}`];
     await etcdctl(plan, 'user', 'add', `root:${password}`);
@@ -68,7 +68,7 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
     expect(files.some((bytes) => bytes.includes(password))).toBe(false);
   });
 
-  it('goes on when the leader is killed, with all that was told to be written', async () => {
+  it('keeps all acknowledged writes and continues when the leader is killed', async () => {
     await etcdctl(plan, 'put', 'kept', 'before');
     const dead = await leaderPlace();
 

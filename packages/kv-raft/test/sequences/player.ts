@@ -130,7 +130,7 @@ class Run {
   /** Returns the watch's next line, which may lack its newline, or "(the end)". */
   async #read(name: string): Promise<string> {
     const watch = this.#watches.get(name);
-    if (watch === undefined) throw new Error(`no watch is called ${name}`);
+    if (watch === undefined) throw new Error(`no watch named ${name}`);
     const next = await watch.lines.next();
     return next.done === true ? '(the end)' : showBody(next.value, this.#scope);
   }

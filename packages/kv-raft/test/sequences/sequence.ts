@@ -70,13 +70,13 @@ export function withoutMarked({ name, steps }: Sequence): Sequence {
 
 function parseSequence(text: string): Sequence {
   const [title = '', ...lines] = text.split('\n');
-  if (!title.startsWith('== ')) throw new Error(`no sequence begins with: ${title}`);
+  if (!title.startsWith('== ')) throw new Error(`not a sequence title: ${title}`);
   const steps: { asked: string[]; answer: string[] }[] = [];
   for (const line of lines) {
     const last = steps.at(-1);
     const isComplete = last === undefined || last.asked.some((one) => one.startsWith('> '));
     if (/^[~>] /.test(line) && isComplete) steps.push({ asked: [line], answer: [] });
-    else if (last === undefined) throw new Error(`an answer without a request: ${line}`);
+    else if (last === undefined) throw new Error(`a response without a request: ${line}`);
     else if (/^[~>+] /.test(line)) last.asked.push(line);
     else last.answer.push(line);
   }

@@ -20,7 +20,8 @@ export function authBackend(): AuthBackend {
   const auth = new AuthState(store);
   const written: string[] = [];
   const run = (command: Command): ReturnType<Store['apply']> => {
-    if (command.kind === 'expire') throw new Error('no such command here');
+    if (command.kind === 'expire')
+      throw new Error('the fake backend does not support expire commands');
     const result = store.apply(command);
     auth.reload();
     return result;

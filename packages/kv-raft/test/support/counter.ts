@@ -31,7 +31,7 @@ export class Counter implements Machine {
     const amount = bytes[0] ?? 0;
     if (type === 1) return this.#add(amount, term);
     if (type === 2) return new LongCommand(this.#addSlowly(amount, term));
-    throw new Error(`no command of a counter: ${type}`);
+    throw new Error(`unknown counter command: ${type}`);
   }
 
   #add(amount: number, term: number): number {

@@ -53,7 +53,7 @@ export function spawnEtcd2(
         () => {
           const line = log().find((one) => one.msg.includes(text));
           if (line === undefined && child.exitCode !== null) {
-            throw new Error(`etcd2 ended with ${child.exitCode}: ${stderr}`);
+            throw new Error(`etcd2 exited with ${child.exitCode}: ${stderr}`);
           }
           return line;
         },

@@ -142,6 +142,6 @@ export async function settled(url: string): Promise<void> {
       );
       return Number(answer?.headers['x-etcd-index'] ?? 0) >= 3 ? true : undefined;
     },
-    { what: 'the start-up writes', timeoutMs: 15_000, clock: systemClock },
+    { what: 'the startup writes', timeoutMs: 15_000, clock: systemClock },
   );
 }

@@ -18,7 +18,7 @@ export const canRun = say(built, 'packages/kv-raft is not built');
 export const canInject = say(canRun && traces, 'strace is not installed, or nothing is built');
 
 function say(can: boolean, missing: string): boolean {
-  if (!can) process.stderr.write(`tests with etcd2 processes are left out: ${missing}\n`);
+  if (!can) process.stderr.write(`tests with etcd2 processes are skipped: ${missing}\n`);
   return can;
 }
 
@@ -139,7 +139,7 @@ export class Machines {
   async putText(name: string, key: string): Promise<string> {
     const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
     const answer = await this.#ask(name, key, { method: 'PUT', headers, body: 'value=x' });
-    return answer === undefined ? 'no answer' : `${answer.status} ${await answer.text()}`;
+    return answer === undefined ? 'no response' : `${answer.status} ${await answer.text()}`;
   }
 }
 

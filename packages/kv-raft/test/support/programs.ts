@@ -20,7 +20,7 @@ export function cleanEnvironment(more: Readonly<Record<string, string>> = {}): N
 
 function isThere(program: string): boolean {
   if (versionOf(program).startsWith('3.4.')) return true;
-  console.log(`${program} 3.4 is not installed: what needs it is not tested`);
+  console.log(`${program} 3.4 is not installed: skipping the tests that need it`);
   return false;
 }
 

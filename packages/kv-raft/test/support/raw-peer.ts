@@ -66,7 +66,7 @@ export class RawConnection {
           key === 'wallTime' ? undefined : value;
         return JSON.parse(first.payload.toString(), withoutClock) as HelloAnswer;
       }
-      if (this.socket.destroyed) throw new Error('closed unanswered');
+      if (this.socket.destroyed) throw new Error('the connection closed without a response');
       await Promise.race([once(this.socket, 'data'), this.closed]);
     }
   }

@@ -121,12 +121,12 @@ export class TestCluster {
       await turns();
     }
     const raft = [...this.members].map(([id, { server }]) => [id, server.backend.raft]);
-    throw new Error(`${what}: not within ten seconds; ${JSON.stringify(raft)}`);
+    throw new Error(`${what}: timed out after ten seconds; ${JSON.stringify(raft)}`);
   }
 
   /** Waits until all members, apart from those in `except`, agree on a leader among themselves. */
   async leader(except: readonly NodeId[] = []): Promise<TestMember> {
-    return this.until('one leader', () => {
+    return this.until('an agreed leader', () => {
       const asked = [...this.members.values()].filter(({ id }) => !except.includes(id));
       const ids = new Set(asked.map(({ server }) => server.backend.raft.leaderId));
       const [id] = ids;
@@ -149,7 +149,7 @@ export class TestCluster {
     void promise.then((value) => {
       settled = { value };
     });
-    const { value } = await this.until('an outcome', () => settled);
+    const { value } = await this.until('a promise to resolve', () => settled);
     return value;
   }
 
@@ -195,7 +195,7 @@ export async function takesChanges(cluster: TestCluster, member: TestMember): Pr
   await namesPublished(cluster, member);
   const { clock } = cluster;
   const since = clock.now();
-  await cluster.until('connections of five seconds', () =>
+  await cluster.until('five seconds of connection time', () =>
     clock.now() - since > 5_000 ? true : undefined,
   );
 }

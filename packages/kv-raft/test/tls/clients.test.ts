@@ -116,10 +116,10 @@ function certificateOf(url: string): Promise<PeerCertificate> {
 
 const nothing = /^(closed|ECONNRESET|ERR_SSL_.*)$/;
 
-describe.runIf(opensslFound)('https for clients', () => {
+describe.runIf(opensslFound)('https on the client port', () => {
   const shared = serveAll();
 
-  it('answers who trusts the CA, without a certificate of the client', async () => {
+  it('serves a client that trusts the CA, without a client certificate', async () => {
     const served = shared();
 
     const trusted = await ask(served.url, trust(served.ca));
@@ -130,7 +130,7 @@ describe.runIf(opensslFound)('https for clients', () => {
     expect(served.url).toMatch(/^https:\/\/127\.0\.0\.1:\d+$/);
   });
 
-  it('refuses TLS 1.1, and speaks 1.2', async () => {
+  it('rejects TLS 1.1 and accepts 1.2', async () => {
     const served = shared();
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'ALL@SECLEVEL=0' } as const;
 
@@ -141,7 +141,7 @@ describe.runIf(opensslFound)('https for clients', () => {
     expect(taken).toBe('HTTP/1.1 200 OK');
   });
 
-  it('closes the connection of one who speaks plain HTTP, and goes on', async () => {
+  it('closes a plain HTTP connection and keeps serving', async () => {
     // Use a separate member, because it logs at most one such warning per second.
     await using served = await serve();
     const port = Number(new URL(served.url).port);
@@ -168,7 +168,7 @@ describe.runIf(opensslFound)('https for clients', () => {
     });
   });
 
-  it('stands beside http, and an unfinished handshake holds nobody up at the end', async () => {
+  it('works alongside http, and an unfinished handshake does not delay shutdown', async () => {
     const served = await serve(['-listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0']);
     const port = Number(new URL(served.url).port);
     const idle = tcpConnect({ host: '127.0.0.1', port });
@@ -191,21 +191,21 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
     string | RegExp,
     (ca: Authority, other: Authority) => Pair | undefined,
   ])[] = [
-    ['of the CA', 'HTTP/1.1 200 OK', (ca) => ca.issue('good')],
+    ['from the CA', 'HTTP/1.1 200 OK', (ca) => ca.issue('good')],
     [
-      'of the CA, for clients only',
+      'from the CA, for clients only',
       'HTTP/1.1 200 OK',
       (ca) => ca.issue('c', { usage: 'clientAuth' }),
     ],
-    ['of the CA, without names', 'HTTP/1.1 200 OK', (ca) => ca.issue('c', { san: '' })],
+    ['from the CA, without names', 'HTTP/1.1 200 OK', (ca) => ca.issue('c', { san: '' })],
     ['that is missing', nothing, () => undefined],
-    ['of another CA', nothing, (_ca, other) => other.issue('c')],
+    ['from another CA', nothing, (_ca, other) => other.issue('c')],
     ['that has expired', nothing, (ca) => ca.issue('c', { days: -1 })],
     ['for servers only', nothing, (ca) => ca.issue('c', { usage: 'serverAuth' })],
-    ['that signed itself', nothing, (_ca, other) => other],
+    ['that is self-signed', nothing, (_ca, other) => other],
   ];
 
-  it.each(matrix)('and a certificate %s: %s', async (_what, wanted, make) => {
+  it.each(matrix)('responds to a certificate %s with %s', async (_what, wanted, make) => {
     const served = shared();
     const pair = make(served.ca, otherCa!);
     const shown = pair === undefined ? {} : show(pair);
@@ -217,7 +217,7 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
     expect(older).toMatch(wanted);
   });
 
-  it('makes the name in a certificate that of a user', async () => {
+  it("uses the certificate's common name as the user name", async () => {
     await using served = await serve(['-client-cert-auth']);
     const as = (name: string) => ({ ...trust(served.ca), ...show(served.ca.issue(name)) });
     const send = (method: string, path: string, by: ConnectionOptions, body = '') =>
@@ -234,7 +234,7 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
     const isDecided = (): true | undefined =>
       served.log.lines.some(({ message }) => message.startsWith('set the initial cluster')) ||
       undefined;
-    const what = 'the version of the cluster, without which there is no auth';
+    const what = 'the cluster version, which auth requires';
     await poll(isDecided, { what, timeoutMs: 15_000, clock: systemClock });
     const made = [
       await send('PUT', '/v2/auth/users/root', root, '{"user":"root","password":"r"}'),
@@ -253,7 +253,7 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
-    'is not passed by a ticket of an earlier connection (%s)',
+    'cannot be bypassed by resuming an earlier session (%s)',
     async (version) => {
       const served = shared();
       const trusting = { ...trust(served.ca), maxVersion: version };
@@ -275,7 +275,7 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
     },
   );
 
-  it('comes with the deprecated -ca-file alone', async () => {
+  it('is implied by the deprecated -ca-file', async () => {
     await using served = await serve(['-trusted-ca-file', '', '-ca-file', otherCa!.cert]);
 
     const without = await ask(served.url, trust(served.ca));
@@ -286,14 +286,14 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
   });
 });
 
-describe.runIf(opensslFound)('certificate files that change', () => {
-  it('are read again; a bad one is reported, and the last good one goes on', async () => {
+describe.runIf(opensslFound)('changed certificate files', () => {
+  it('are reloaded, and an invalid change is logged while the old certificate stays in use', async () => {
     await using served = await serve();
     const renewed = served.ca.issue('renewed');
 
     writeFileSync(served.files.cert, readFileSync(renewed.cert));
     const halfway = await poll(() => served.log.lines.find(({ level }) => level === 'error'), {
-      what: 'the complaint about a key that does not fit',
+      what: 'the error about the mismatched key',
       timeoutMs: 20_000,
       clock: systemClock,
     });
@@ -315,7 +315,7 @@ describe.runIf(opensslFound)('certificate files that change', () => {
     expect(after.subject.CN).toBe('renewed');
   });
 
-  it('end the trust in a CA that is taken out', async () => {
+  it('revoke the trust in a CA that was removed', async () => {
     await using served = await serve(['-client-cert-auth']);
     const next = otherCa!;
     const [old, fresh] = [served.ca.issue('old'), next.issue('fresh')];

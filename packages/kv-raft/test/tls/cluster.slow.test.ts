@@ -127,8 +127,8 @@ async function run(file: string, words: readonly string[]): Promise<[number, str
   return [code, text];
 }
 
-describe.runIf(opensslFound)('a cluster of https alone', () => {
-  it('elects, writes, and takes in a member by way of a snapshot', async () => {
+describe.runIf(opensslFound)('an https-only cluster', () => {
+  it('elects a leader, accepts writes, and adds a member through a snapshot', async () => {
     await using of = await world();
     const [a, b, c] = (await plan(['a', 'b', 'c'])) as [Plan, Plan, Plan];
     await Promise.all([startIn(of, a, [a, b]), startIn(of, b, [a, b])]);
@@ -148,7 +148,7 @@ describe.runIf(opensslFound)('a cluster of https alone', () => {
     expect(urls).toEqual([a, b, c].map(({ clientUrl }) => clientUrl).sort());
   });
 
-  it('tells its members on the peer port to who shows a certificate, others get nothing', async () => {
+  it('lists its members on the peer port only for clients with a certificate', async () => {
     await using of = await world();
     const [a] = (await plan(['a'])) as [Plan];
     const member = await startIn(of, a, [a]);
@@ -164,7 +164,7 @@ describe.runIf(opensslFound)('a cluster of https alone', () => {
     expect(refused).toBeUndefined();
   });
 
-  it('is served by a proxy that shows the pair of peers', async () => {
+  it('is served by a proxy that presents the peer certificate', async () => {
     await using of = await world();
     const [a] = (await plan(['a'])) as [Plan];
     await startIn(of, a, [a]);
@@ -199,7 +199,7 @@ describe.runIf(opensslFound)('a cluster of https alone', () => {
     expect(refused.ok).toBe(false);
   });
 
-  it('is used by curl with a certificate, and by nobody without', async () => {
+  it('serves curl with a certificate, and rejects it without one', async () => {
     await using of = await world();
     const [a] = (await plan(['a'])) as [Plan];
     await startIn(of, a, [a]);
@@ -213,7 +213,7 @@ describe.runIf(opensslFound)('a cluster of https alone', () => {
     expect(bare).toEqual([56, '']);
   });
 
-  it.runIf(etcdctlFound)('is used by the real etcdctl', async () => {
+  it.runIf(etcdctlFound)('works with the real etcdctl', async () => {
     await using of = await world();
     const [a] = (await plan(['a'])) as [Plan];
     await startIn(of, a, [a]);

@@ -11,7 +11,7 @@ import { startSingleMember, temporaryDirectory } from '../support/member.js';
 import { CallFailure, V3Client } from '../support/v3-client.js';
 
 it.runIf(opensslFound)(
-  'knows users of the v3 API by their certificates, but not in JSON',
+  'authenticates gRPC calls by client certificate, but not JSON calls',
   async () => {
     await using directory = await temporaryDirectory();
     const ca = makeAuthority(directory.path);
@@ -47,7 +47,7 @@ it.runIf(opensslFound)(
   },
 );
 
-it.runIf(opensslFound)('ends the watch of a client of JSON that gives it up', async () => {
+it.runIf(opensslFound)('ends a JSON watch when the client closes its stream', async () => {
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');
@@ -76,7 +76,7 @@ it.runIf(opensslFound)('ends the watch of a client of JSON that gives it up', as
   session.destroy();
 });
 
-it.runIf(opensslFound)('answers gRPC, JSON and the v2 API on one connection', async () => {
+it.runIf(opensslFound)('serves gRPC, JSON and the v2 API on one connection', async () => {
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');

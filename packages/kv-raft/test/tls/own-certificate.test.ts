@@ -12,7 +12,7 @@ import { ownCertificate } from '@corral/server-kit';
 import { etcd } from '../../src/config/flags.js';
 import { start, temporaryDirectory } from '../support/member.js';
 
-it('names its hosts, is kept, and is made anew when it has expired', async () => {
+it('generates a certificate for its hosts, reuses it, and renews it after it expires', async () => {
   await using directory = await temporaryDirectory();
   const urls = ['https://127.0.0.1:1', 'https://a.example:2', 'https://[fd00::1:2]:3'];
   const make = (now: number): X509Certificate => {
@@ -32,7 +32,7 @@ it('names its hosts, is kept, and is made anew when it has expired', async () =>
   expect(renewed.serialNumber).not.toBe(first.serialNumber);
 });
 
-it('is enough for members to find each other, and for clients that ask for none', async () => {
+it('forms a cluster and serves clients that do not verify the certificate', async () => {
   await using directory = await temporaryDirectory();
   const ports = await freePorts(2);
   const members = ports.map((port, i) => ({ name: `n${i}`, peer: `https://127.0.0.1:${port}` }));

@@ -72,19 +72,19 @@ const bad: readonly {
     asDialler: /CERT_HAS_EXPIRED/,
   },
   {
-    what: 'is of another CA',
+    what: 'is from another CA',
     make: () => otherCa!.issue('foreign'),
     asListener: /unable to verify the first certificate/,
     asDialler: /UNABLE_TO_VERIFY_LEAF_SIGNATURE/,
   },
   {
-    what: 'signed itself',
+    what: 'is self-signed',
     make: () => otherCa,
     asListener: /self-signed certificate/,
     asDialler: /DEPTH_ZERO_SELF_SIGNED_CERT/,
   },
   {
-    what: 'names nobody',
+    what: 'lists no names',
     make: () => ca!.issue('nobody', { san: '' }),
     asListener: /IP: 127\.0\.0\.1 is not in the cert's list/,
     asDialler: /is not valid for any of 127\.0\.0\.1; it lists no names/,
@@ -111,9 +111,9 @@ const bad: readonly {
   { what: 'is missing', make: () => undefined, asListener: undefined, asDialler: /did not return/ },
 ];
 
-describe.runIf(opensslFound)('a peer whose certificate', () => {
+describe.runIf(opensslFound)('peer certificate checks', () => {
   it.each(bad.filter(({ asListener }) => asListener !== undefined))(
-    '$what is not dialled with success, and the log says why',
+    'fail to dial a peer whose certificate $label, and log why',
     async ({ make, asListener }) => {
       const a = await startPeer('a', { tls: files(ca!.issue('a')) });
       const b = await startPeer('b', { tls: files(make(), { clientCertAuth: false }) });
@@ -127,7 +127,7 @@ describe.runIf(opensslFound)('a peer whose certificate', () => {
     },
   );
 
-  it.each(bad)('$what is not let in when it dials', async ({ make, asDialler }) => {
+  it.each(bad)('reject a dialing peer whose certificate $label', async ({ make, asDialler }) => {
     const tlsLog = new RecordingLog();
     const a = await startPeer('a', { tls: files(ca!.issue('a'), { log: tlsLog }) });
     const shown = files(make());
@@ -147,7 +147,7 @@ describe.runIf(opensslFound)('a peer whose certificate', () => {
     expect(b.events.lines).toEqual([]);
   });
 
-  it('is for clients only is not let in under an id that nobody knows either', async () => {
+  it('reject a client-only certificate from an unknown member ID too', async () => {
     const a = await startPeer('a', { tls: files(ca!.issue('a')) });
     const shown = files(ca!.issue('client', { usage: 'clientAuth' }));
     const b = await startPeer('b', { dialling: { secureContext: () => shown.dialContext() } });
@@ -159,7 +159,7 @@ describe.runIf(opensslFound)('a peer whose certificate', () => {
     expect(a.events.lines).toEqual([]);
   });
 
-  it('is good is let in when it dials', async () => {
+  it('accept a dialing peer with a valid certificate', async () => {
     const a = await startPeer('a', { tls: files(ca!.issue('a')) });
     const b = await startPeer('b', { tls: files(ca!.issue('b')) });
     a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);

@@ -28,8 +28,8 @@ const rebooted = (life: Life): Promise<void> => until(() => expect(life.reboots(
 const full = 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.';
 const unlocked = 'Unlocked existing lock for this machine';
 
-describe('a machine that runs locksmithd', () => {
-  it('gives back the lock from before its reboot', async () => {
+describe('locksmithd main loop', () => {
+  it('releases the lock that the machine held before its reboot', async () => {
     await lock.lock('own', 'a reboot');
 
     const { said } = live(store().client);
@@ -38,7 +38,7 @@ describe('a machine that runs locksmithd', () => {
     expect(await store().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
-  it('leaves the lock to a program that releases it, and reboots afterwards', async () => {
+  it('leaves the lock to the program that owns it, and reboots after its release', async () => {
     // "corral upgrade" takes over the slot that the machine already holds.
     await lock.lock('own', 'a reboot');
     await lock.lock('own', 'an upgrade', { releasedBy: 'corral upgrade' });
@@ -57,7 +57,7 @@ describe('a machine that runs locksmithd', () => {
     await rebooted(life);
   });
 
-  it('reboots after an update, and not before', async () => {
+  it('reboots only once an update needs a reboot', async () => {
     const life = live(store().client);
     life.updates.change('UPDATE_STATUS_DOWNLOADING');
     life.updates.change('UPDATE_STATUS_FINALIZING');
@@ -74,7 +74,7 @@ describe('a machine that runs locksmithd', () => {
     expect(await holders()).toEqual(['own']);
   });
 
-  it('reboots without a lock where it has none', async () => {
+  it('reboots without the lock if locking is disabled', async () => {
     await lock.lock('m1', 'a reboot');
     const life = live(store().client, { isLocking: false });
 
@@ -84,7 +84,7 @@ describe('a machine that runs locksmithd', () => {
     expect(await holders()).toEqual(['m1']);
   });
 
-  it('waits for its turn, says so once, and reboots as soon as the lock is free', async () => {
+  it('waits for the lock, warns once, and reboots as soon as it is free', async () => {
     await lock.lock('m1', 'a reboot');
     const life = live(store().client);
     life.updates.needReboot();
@@ -101,7 +101,7 @@ describe('a machine that runs locksmithd', () => {
     expect(life.said()).toEqual([full, 'Reboot sent. Going to sleep.']);
   });
 
-  it('reboots while no other one does', async () => {
+  it('reboots one machine at a time', async () => {
     let away = 0;
     let awayMax = 0;
     const start = (id: string): Life =>
@@ -131,7 +131,7 @@ describe('a machine that runs locksmithd', () => {
     expect([awayMax, lives.map(({ reboots }) => reboots())]).toEqual([1, [1, 1, 1, 1]]);
   });
 
-  it('waits five minutes with the lock when somebody is logged in', async () => {
+  it('holds the lock and waits five minutes if a user is logged in', async () => {
     const life = live(store().client, { hasLogins: true });
     life.updates.needReboot();
     await until(() =>
@@ -145,7 +145,7 @@ describe('a machine that runs locksmithd', () => {
     await rebooted(life);
   });
 
-  it('gives the lock back when it ends before the reboot, or when the update is taken back', async () => {
+  it('releases the lock if the update is canceled or the daemon stops before the reboot', async () => {
     const life = live(store().client, { hasLogins: true });
     life.updates.needReboot();
     await until(async () => expect(await holders()).toEqual(['own']));
@@ -160,7 +160,7 @@ describe('a machine that runs locksmithd', () => {
     expect([life.reboots(), await holders()]).toEqual([0, []]);
   });
 
-  it('gives the lock back when the reboot fails, and tries again later', async () => {
+  it('releases the lock if the reboot fails, and retries later', async () => {
     const results = [() => Promise.reject(new Error('no systemd')), () => Promise.resolve()];
     const life = live(store().client, { reboot: () => results.shift()!() });
     life.updates.needReboot();
@@ -175,7 +175,7 @@ describe('a machine that runs locksmithd', () => {
     expect(await holders()).toEqual(['own']);
   });
 
-  it('waits while the store is away, and says once what is wrong', async () => {
+  it('retries while etcd is unreachable, and logs the error only once', async () => {
     const endpoints = [await refusingUrl(), await refusingUrl()];
     const nowhere = new EtcdClient({ endpoints, timeoutMs: 20 });
     onTestFinished(() => nowhere.close());
@@ -203,13 +203,13 @@ describe('a machine that runs locksmithd', () => {
   });
 });
 
-describe('a reboot window', () => {
+describe('reboot windows', () => {
   /** Returns a clock set to noon in the local time zone. */
   const noon = (): ManualClock =>
     new ManualClock({ wallTime: new Date(2026, 5, 10, 12).getTime() });
   const hourMs = 3_600_000;
 
-  it('that is closed is waited for, without the lock', async () => {
+  it('waits for the window to open without holding the lock', async () => {
     await lock.lock('own', 'a reboot');
     const life = live(store().client, { clock: noon(), window: ['14:00', '1h'] });
     life.updates.needReboot();
@@ -221,7 +221,7 @@ describe('a reboot window', () => {
     await rebooted(life);
   });
 
-  it('that closes while the machine waits for the lock keeps it from rebooting', async () => {
+  it('does not reboot if the window closes while waiting for the lock', async () => {
     await lock.lock('m1', 'a reboot');
     const life = live(store().client, { clock: noon(), window: ['12:00', '1h'] });
     life.updates.needReboot();
@@ -236,7 +236,7 @@ describe('a reboot window', () => {
     await rebooted(life);
   });
 
-  it('that closes while somebody who is logged in has time keeps it from rebooting, too', async () => {
+  it('does not reboot if the window closes during the grace period for logged-in users', async () => {
     const life = live(store().client, {
       clock: noon(),
       window: ['11:58', '4m'],

@@ -87,7 +87,7 @@ function until(check: () => void): Promise<void> {
 const lockOf = (group = ''): RebootLock =>
   new RebootLock({ etcd: store().client, group, clock: systemClock, prng: randomPrng() });
 
-describe('locksmithd ends', () => {
+describe('locksmithd exit codes', () => {
   it.each([
     [{ REBOOT_STRATEGY: 'off' }, 0, 'Reboot strategy is "off" - locksmithd is exiting.'],
     [
@@ -105,7 +105,7 @@ describe('locksmithd ends', () => {
       1,
       'Error parsing reboot window: unable to parse start: invalid day of week "Foo"',
     ],
-  ])('with %j', async (environment, code, message) => {
+  ])('exits with a message for the environment %j', async (environment, code, message) => {
     const started = start(environment);
 
     expect([await started.code, started.said()]).toEqual([code, [message]]);
@@ -116,13 +116,13 @@ describe('locksmithd ends', () => {
     ['-help', 0, /^NAME:\n\tlocksmithd[^]*-group TEXT .*\[LOCKSMITHD_GROUP\][^]*REBOOT_STRATEGY/],
     ['-bogus', 2, /^flag provided but not defined: -bogus\n/],
     ['status', 2, /^locksmithd does not accept arguments: status\n/],
-  ])('with %s', async (word, code, output) => {
+  ])('prints output and exits for the argument %s', async (word, code, output) => {
     const started = start({}, {}, word);
 
     expect([await started.code, started.output()]).toEqual([code, expect.stringMatching(output)]);
   });
 
-  it('where another one reboots the machine', async () => {
+  it('exits with 1 if another locksmithd is the update coordinator', async () => {
     const first = start({});
     await until(() => expect(first.said()).toContain('locksmithd starting'));
 
@@ -136,7 +136,7 @@ describe('locksmithd ends', () => {
     await expect(claim).rejects.toMatchObject({ code: 'E_COORDINATOR' });
   });
 
-  it('without an id of the machine, or with a file that cannot be used', async () => {
+  it('exits with 1 without a machine ID, or with an unreadable CA file', async () => {
     const environment = { REBOOT_STRATEGY: 'etcd-lock' };
     const nameless = start(environment, { machineId: () => undefined });
     const faithless = start({ ...environment, LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
@@ -154,7 +154,7 @@ describe('locksmithd ends', () => {
   });
 });
 
-it('a socket that a killed one has left keeps nobody away', async () => {
+it('replaces the stale coordinator socket of a killed process', async () => {
   const folder = newFolder();
   const path = join(folder, 'coordinator.sock');
   const listen = `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 9))`;
@@ -166,14 +166,14 @@ it('a socket that a killed one has left keeps nobody away', async () => {
   coordinator.close();
 });
 
-it('a strategy that is none is an error of its own', () => {
+it('rejects an unknown strategy with E_STRATEGY', () => {
   expect(() => readSettings([], { REBOOT_STRATEGY: 'etcd' })).toThrow(
     expect.objectContaining({ code: 'E_STRATEGY' }),
   );
 });
 
-describe('locksmithd runs', () => {
-  it('by the lock of its group, and tells others how far it is', async () => {
+describe('locksmithd strategies', () => {
+  it('uses its group’s lock with "etcd-lock", and publishes its state', async () => {
     const environment = {
       REBOOT_STRATEGY: 'etcd-lock',
       LOCKSMITHD_ENDPOINT: store().urls.join(','),
@@ -198,7 +198,7 @@ describe('locksmithd runs', () => {
     ]);
   });
 
-  it('without a store where its strategy is "reboot", which is the default', async () => {
+  it('reboots without etcd with the default strategy "reboot"', async () => {
     const started = start({ LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
 
     saveStatus(started.statusFile, needed);
@@ -206,7 +206,7 @@ describe('locksmithd runs', () => {
     await until(() => expect(started.reboots()).toBe(1));
   });
 
-  it('with "best-effort" by the lock where the store answers, and else without', async () => {
+  it('uses the lock with "best-effort" only if etcd responds', async () => {
     const environment = { REBOOT_STRATEGY: 'best-effort' };
     const deprecated = 'Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"';
     const [LOCKSMITHD_ENDPOINT] = store().urls;
@@ -225,7 +225,7 @@ describe('locksmithd runs', () => {
     ]);
   });
 
-  it('and fails when the machine does not reboot for a week', async () => {
+  it('exits with 1 if the machine has not rebooted after a week', async () => {
     const clock = new ManualClock();
     const started = start({}, { clock });
     saveStatus(started.statusFile, needed);

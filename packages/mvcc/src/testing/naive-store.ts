@@ -136,7 +136,7 @@ export class NaiveStore {
         const response = this.#run(requestTxn, before, revision);
         return { responseTxn: { ...response, header: { revision: 0 } } };
       }
-      if (!requestDeleteRange) throw new Error('an operation without content');
+      if (!requestDeleteRange) throw new Error('empty operation');
       return { responseDeleteRange: this.deleteRange(requestDeleteRange, revision) };
     });
     return { header: { revision: this.revision }, succeeded, responses };
@@ -203,6 +203,6 @@ function holds(before: readonly KeyValue[], compare: Compare): boolean {
 }
 
 function sure<T>(answer: T | string): T {
-  if (typeof answer === 'string') throw new Error(`${answer} behind all checks`);
+  if (typeof answer === 'string') throw new Error(`${answer} after validation passed`);
   return answer;
 }

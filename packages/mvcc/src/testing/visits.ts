@@ -18,7 +18,7 @@ export function countVisits(onVisit: () => void): () => void {
     last = version;
     onVisit();
   };
-  Object.defineProperty(prototype, 'living', {
+  Object.defineProperty(prototype, 'live', {
     ...before.living,
     get(this: Version) {
       visit(this);

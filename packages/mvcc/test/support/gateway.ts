@@ -26,7 +26,7 @@ export async function startEtcd(): Promise<string> {
   });
   await poll(() => ask(`${client}/v3`, 'kv/range', { key: 'YQ==' }).catch(() => undefined), {
     clock: systemClock,
-    what: 'etcd to answer',
+    what: 'etcd to respond',
     timeoutMs: 40_000,
     intervalMaxMs: 100,
   });

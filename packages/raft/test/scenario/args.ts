@@ -42,6 +42,6 @@ function splitOnce(word: string): [string, string] {
 
 function parse(text: string): number {
   const value = Number(text);
-  if (!Number.isFinite(value)) throw new Error(`${text} is no number`);
+  if (!Number.isFinite(value)) throw new Error(`${text} is not a number`);
   return value;
 }

@@ -34,7 +34,7 @@ export const commands = {
     for (const [name, value] of args.options) {
       if (name.startsWith('set.')) {
         const field = name.slice('set.'.length);
-        if (!(field in defaultConfig)) throw new Error(`there is no setting ${field}`);
+        if (!(field in defaultConfig)) throw new Error(`unknown setting ${field}`);
         config[field] = value === 'on' || value === 'off' ? value === 'on' : Number(value);
       } else {
         logs.set(name, value === '' ? [] : value.split(',').map(Number));
@@ -69,7 +69,7 @@ export const commands = {
     const [from, to, ...how] = args.words;
     const fits = story.queue.filter((message) => message.from === from && message.to === to);
     const message = how.includes('last') ? fits.at(-1) : fits[0];
-    if (message === undefined) throw new Error(`nothing is on its way from ${from} to ${to}`);
+    if (message === undefined) throw new Error(`no message in flight from ${from} to ${to}`);
     if (!how.includes('keep')) story.queue.splice(story.queue.indexOf(message), 1);
     story.deliver(message);
   },
@@ -91,7 +91,7 @@ export const commands = {
 
   /** `heal` restores all links. */
   heal(story, args) {
-    if (args.words.length > 0) throw new Error('heal takes no words');
+    if (args.words.length > 0) throw new Error('heal takes no arguments');
     story.join();
   },
 

@@ -29,7 +29,7 @@ export function tell(text: string): string {
 function act(story: Story, line: string): void {
   const [name = '', ...words] = line.split(' ');
   const command = Object.entries(commands).find(([known]) => known === name)?.[1];
-  if (command === undefined) throw new Error(`there is no command ${name}`);
+  if (command === undefined) throw new Error(`unknown command ${name}`);
   try {
     command(story, new Args(words));
   } catch (error) {

@@ -76,7 +76,7 @@ export class Story {
 
   core(id: NodeId): RaftNode {
     const { core } = this.#actor(id);
-    if (core === undefined) throw new Error(`${id} does not run`);
+    if (core === undefined) throw new Error(`${id} is not running`);
     return core;
   }
 
@@ -146,7 +146,7 @@ export class Story {
     for (let steps = 0; ; steps += 1) {
       const message = this.queue.shift();
       if (message === undefined) return;
-      if (steps > stepsMax) throw new Error('the members do not come to rest');
+      if (steps > stepsMax) throw new Error('the members never stop sending messages');
       this.deliver(message);
     }
   }
@@ -159,7 +159,7 @@ export class Story {
 
   #actor(id: NodeId): Actor {
     const actor = this.#actors.get(id);
-    if (actor === undefined) throw new Error(`there is no member ${id}`);
+    if (actor === undefined) throw new Error(`unknown member ${id}`);
     return actor;
   }
 

@@ -23,11 +23,11 @@ const sometimes = [
   'learners promoted',
 ];
 
-describe('a simulated cluster keeps its word under faults and comes right after them', () => {
+describe('Raft cluster simulation', () => {
   if (single === undefined) manySeeds();
   else oneSeed(Number(single));
 
-  it('the same seed gives the same trace', () => {
+  it('produces the same trace for the same seed', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const first = runSeed(seed, RaftNode);
       const second = runSeed(seed, RaftNode);
@@ -36,7 +36,7 @@ describe('a simulated cluster keeps its word under faults and comes right after 
     }
   });
 
-  it('different seeds give different traces', () => {
+  it('produces different traces for different seeds', () => {
     const traces = new Set(Array.from({ length: 20 }, (_, i) => runSeed(i + 1, RaftNode).trace));
 
     expect(traces.size).toBe(20);
@@ -47,7 +47,7 @@ function manySeeds(): void {
   const totals = new Map<string, number>();
 
   it.each(Array.from({ length: shards }, (_, shard) => shard))(
-    `${seeds} seeds, part %i of ${shards}`,
+    `stays safe under faults and recovers after them (${seeds} seeds, shard %i of ${shards})`,
     { timeout: 60_000 + seeds * 100 },
     (shard) => {
       for (let seed = 1 + shard; seed <= seeds; seed += shards) {
@@ -60,7 +60,7 @@ function manySeeds(): void {
     },
   );
 
-  it('these seeds saw everything that they are meant to see', () => {
+  it('covers all required events', () => {
     const missing = sometimes.filter((what) => (totals.get(what) ?? 0) < seeds / 20);
 
     expect(missing, JSON.stringify(Object.fromEntries(totals))).toEqual([]);
@@ -68,7 +68,7 @@ function manySeeds(): void {
 }
 
 function oneSeed(seed: number): void {
-  it(`seed ${seed}`, () => {
+  it(`stays safe under faults and recovers after them (seed ${seed})`, () => {
     const outcome = runSeed(seed, RaftNode);
 
     expect(outcome.failure, replayLine(outcome)).toBe(undefined);

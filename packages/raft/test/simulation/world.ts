@@ -194,15 +194,16 @@ export class World {
   /** Describes why the cluster has not converged, or returns undefined if it has. */
   #unsettled(marker: () => boolean): string | undefined {
     const leader = this.leader;
-    if (leader?.core === undefined) return 'nobody leads';
+    if (leader?.core === undefined) return 'there is no leader';
     const { commit, voters, learners, term } = leader.core;
-    if (!voters.has(leader.id)) return `${leader.id} leads and is no voter`;
+    if (!voters.has(leader.id)) return `${leader.id} is the leader but not a voter`;
     if (!marker()) return 'a command is not acknowledged';
     for (const id of [...voters, ...learners]) {
       const member = this.member(id);
       const core = member.core;
       if (core === undefined) return `${id} is down`;
-      if (core.term !== term || core.leader !== leader.id) return `${id} follows nobody`;
+      if (core.term !== term || core.leader !== leader.id)
+        return `${id} does not follow the leader`;
       const { lastIndex, stableIndex, applied } = core.status();
       if (lastIndex !== commit || stableIndex !== commit || applied !== commit) {
         return `${id} has ${lastIndex}, durable ${stableIndex}, applied ${applied} of ${commit}`;
@@ -212,7 +213,7 @@ export class World {
       if (pendingReads.size > 0) return `${id} holds ${pendingReads.size} reads`;
     }
     const { progress, transferee } = leader.core.status();
-    if (transferee !== undefined) return 'a transfer does not end';
+    if (transferee !== undefined) return 'a leadership transfer is still pending';
     for (const [id, { match }] of progress) {
       if (match !== commit) return `the leader believes that ${id} has ${match} of ${commit}`;
     }

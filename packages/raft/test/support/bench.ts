@@ -115,7 +115,7 @@ export class Bench {
       if (done()) return ticks;
       this.core.tick();
     }
-    throw new Error(`nothing came of ${limit} ticks`);
+    throw new Error(`condition not met after ${limit} ticks`);
   }
 
   tick(count: number): Message[] {

@@ -156,7 +156,7 @@ function writeOf(verb: string, path: string, given: Parameters): WriteCommand {
     case 'cad':
       return { kind: 'compareAndDelete', path, ...compare };
     default:
-      throw new Error(`a story has no command "${verb}"`);
+      throw new Error(`unknown script command "${verb}"`);
   }
 }
 

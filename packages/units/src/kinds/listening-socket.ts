@@ -25,7 +25,7 @@ type Opening =
 const script = `
 const { kind, host, port, name, backlog } = JSON.parse(process.argv[1]);
 const fail = ({ code }) => process.send({ code }, () => process.exit());
-// At once: the next turn would accept whoever comes, and an orderly end would remove a Unix socket.
+// Die now. The next event-loop iteration would accept connections, and a clean exit would unlink a Unix socket.
 const give = (handle) => {
   process.send({}, handle);
   process.kill(process.pid, 'SIGKILL');

@@ -16,7 +16,7 @@ const text = '[Unit]\nDescription=Sleeps\n\n[Service]\nExecStart=/bin/sleep 1000
 
 export const managerRules: readonly ManagerRule[] = [
   {
-    name: 'runs a unit from a text until it is unloaded',
+    name: 'runs a loaded unit until it is unloaded',
     async check(units) {
       await units.load(unit, text);
       await units.daemonReload();
@@ -26,12 +26,12 @@ export const managerRules: readonly ManagerRule[] = [
       await units.daemonReload();
 
       assert.equal(running.result, 'success');
-      assert.ok((running.mainPid ?? 0) > 0, 'it has a main process');
+      assert.ok((running.mainPid ?? 0) > 0, 'the unit has a main process');
       await reaches(units, 'not-found inactive dead');
     },
   },
   {
-    name: 'stops a unit and keeps it',
+    name: 'stops a unit and keeps it loaded',
     async check(units) {
       await units.load(unit, text);
       await units.daemonReload();
@@ -47,7 +47,7 @@ export const managerRules: readonly ManagerRule[] = [
     },
   },
   {
-    name: 'tells each unit and its changes until nobody listens',
+    name: 'reports state changes until the listener unsubscribes',
     async check(units) {
       await units.load(unit, text);
       await units.daemonReload();
@@ -55,7 +55,7 @@ export const managerRules: readonly ManagerRule[] = [
       const isTold = (state: string): Promise<true> =>
         poll(() => (told.at(-1) === state ? true : undefined), {
           clock: systemClock,
-          what: `being told "${state}"`,
+          what: `a notification of "${state}"`,
           timeoutMs: limitMs,
         });
       const end = units.onChange((one) => {
@@ -75,7 +75,7 @@ export const managerRules: readonly ManagerRule[] = [
     },
   },
   {
-    name: 'refuses to start a unit that is not there, and has nothing to stop',
+    name: 'rejects a start of a missing unit, and ignores a stop',
     async check(units) {
       await assert.rejects(units.start(unit), { code: 'E_UNIT_START' });
       await units.stop(unit);
@@ -84,7 +84,7 @@ export const managerRules: readonly ManagerRule[] = [
     },
   },
   {
-    name: 'takes no pattern and no path for a name',
+    name: 'rejects patterns and paths as unit names',
     async check(units) {
       for (const name of ['*.service', '../a.service', 'a', '']) {
         await assert.rejects(units.load(name, text), { code: 'E_UNIT_NAME' });

@@ -16,7 +16,7 @@ function nextThree(text: string, base: number, zone = 'UTC'): string {
   return times.join(', ');
 }
 
-describe('the next times', () => {
+describe('nextElapse', () => {
   const now = Date.parse('2026-12-20T13:54:10Z');
 
   it.each([
@@ -47,7 +47,7 @@ describe('the next times', () => {
     ['10:00 Asia/Kolkata', '2026-12-21 04:30:00, 2026-12-22 04:30:00, 2026-12-23 04:30:00'],
     ['26-1-1', ''],
     ['*-2-30', ''],
-  ])('of %s', (text, times) => {
+  ])('computes the next times of %s', (text, times) => {
     expect(nextThree(text, now)).toBe(times);
   });
 
@@ -69,12 +69,15 @@ describe('the next times', () => {
       '2026-10-25T01:10Z',
       '2026-10-25 01:30:00, 2026-10-25 02:00:00, 2026-10-25 02:30:00',
     ],
-  ])('of %s after %s, when clocks in Berlin change', (text, base, times) => {
-    expect(nextThree(text, Date.parse(base), 'Europe/Berlin')).toBe(times);
-    expect(nextThree(`${text} Europe/Berlin`, Date.parse(base))).toBe(times);
-  });
+  ])(
+    'computes the next times of %s after %s across a clock change in Berlin',
+    (text, base, times) => {
+      expect(nextThree(text, Date.parse(base), 'Europe/Berlin')).toBe(times);
+      expect(nextThree(`${text} Europe/Berlin`, Date.parse(base))).toBe(times);
+    },
+  );
 
-  it('are the first ones later than now that fit the pattern', () => {
+  it('returns the first matching time after the given one', () => {
     const range = (to: number) =>
       fc
         .tuple(fc.integer({ min: 0, max: to }), fc.integer({ min: 0, max: to }), fc.integer())
@@ -143,6 +146,6 @@ it.each([
   '12:00  UTC',
   '1:2:3:4',
   '@1800000000 8:00',
-])('"%s" is no calendar', (text) => {
+])('rejects the calendar expression "%s"', (text) => {
   expect(parseCalendar(text)).toBeUndefined();
 });

@@ -9,7 +9,7 @@ function world(condition: string) {
 }
 const start = { command: 'start', unit: 'a.service' };
 
-it('ConditionFirstBoot= holds at the first boot of a node, and at no other', async () => {
+it("meets ConditionFirstBoot= only on a node's first boot", async () => {
   await using node = world('ConditionFirstBoot=yes');
   node.unit('b.service', '[Unit]\nConditionFirstBoot=!yes\n[Service]\nExecStart=/b\n');
   const boot = () => node.supervisor.boot([start, { command: 'start', unit: 'b.service' }]);
@@ -28,7 +28,7 @@ it('ConditionFirstBoot= holds at the first boot of a node, and at no other', asy
   expect(node.reasonOf('b.service')).toBeUndefined();
 });
 
-it('a node that has data, made before boots were counted, does not boot for the first time', async () => {
+it('does not count a boot as the first if the node has data from before the boot marker existed', async () => {
   await using node = world('ConditionFirstBoot=yes');
   node.put('var/lib/etcd2/member/wal/0.wal', '');
 
@@ -72,7 +72,7 @@ it.each([
   ['Capability=CAP_CHOWN', true],
   ['Capability=CAP_SYS_ADMIN', false],
   ['MemoryPressure=100%', true],
-])('Condition%s: %s', async (condition, holds) => {
+])('evaluates Condition%s to %s', async (condition, holds) => {
   await using node = world(`Condition${condition}`);
   node.put('srv/data/a1.db', '');
   node.put('srv/data/.hidden', '');
@@ -83,7 +83,7 @@ it.each([
 });
 
 it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCredential=x'])(
-  '%s, which only systemd can check, skips the unit',
+  'skips a unit with %s, which only systemd can check',
   async (line) => {
     await using node = world(line);
 
@@ -93,7 +93,7 @@ it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCrede
 );
 
 it.each(['ConditionPathExists=|/none', 'ConditionCredential=|x'])(
-  'of "|" conditions one that holds is enough beside %s',
+  'starts a unit if one "|" condition is met, despite %s',
   async (other) => {
     await using node = world(`${other}\nConditionUser=|root`);
 

@@ -30,14 +30,14 @@ async function served(units?: UnitManager) {
   });
 }
 
-describe('a program of a node', () => {
+describe('control socket', () => {
   it.each(managerRules)('$name', async ({ check }) => {
     await using node = await served();
 
     await check(unitsOfThisNode({ CORRAL_UNITS: node.socket }));
   });
 
-  it('reboots the node and turns it off', async () => {
+  it('reboots and turns off the node', async () => {
     await using node = await served();
 
     await node.control.power.reboot();
@@ -46,13 +46,13 @@ describe('a program of a node', () => {
     expect(node.orders).toEqual(['reboot', 'turn off']);
   });
 
-  it('is the only one that reaches its socket, with others of the same user', async () => {
+  it('keeps the socket in a directory that only its owner can access', async () => {
     await using node = await served();
 
     expect(statSync(dirname(node.socket)).mode & 0o777).toBe(0o700);
   });
 
-  it('that reads more slowly than units change hears the last state of each', async () => {
+  it('sends only the latest state of each unit to a slow reader', async () => {
     const units = new FakeUnits();
     await using node = await served(units);
     const heard: string[] = [];
@@ -69,7 +69,7 @@ describe('a program of a node', () => {
     expect(heard.length).toBeLessThan(10_000);
   });
 
-  it('hears why it gets no answer', async () => {
+  it('reports that the supervisor is unreachable', async () => {
     const node = await served();
     const { units } = node.control;
     await node[Symbol.asyncDispose]();
@@ -81,7 +81,7 @@ describe('a program of a node', () => {
     expect(units.onChange(() => undefined)).not.toThrow();
   });
 
-  it('hears that the node went down while it waited', async () => {
+  it('rejects a pending call when the node goes down', async () => {
     let isAsked = false;
     const units = Object.assign(new FakeUnits(), {
       command: () => {
@@ -100,12 +100,27 @@ describe('a program of a node', () => {
   });
 
   it.each([
-    ['another call', 'constructor', {}, 'no call constructor'],
-    ['no words', 'start', {}, 'needs a string as "unit" for start, but got null'],
-    ['no text', 'start', { unit: ['a.service'] }, 'needs a string as "unit"'],
-    ['no number', 'read-log', { unit: 'a.service', from: 0.5 }, 'needs an integer as "from"'],
-    ['a path', 'read-log', { unit: '../a.service', from: 0 }, 'is not a valid unit name'],
-  ])('that sends %s is told so', async (_what, method, params, message) => {
+    ['an unknown method', 'constructor', {}, 'no call constructor'],
+    ['a missing argument', 'start', {}, 'needs a string as "unit" for start, but got null'],
+    [
+      'a unit name that is not a string',
+      'start',
+      { unit: ['a.service'] },
+      'needs a string as "unit"',
+    ],
+    [
+      'an offset that is not an integer',
+      'read-log',
+      { unit: 'a.service', from: 0.5 },
+      'needs an integer as "from"',
+    ],
+    [
+      'a path as the unit name',
+      'read-log',
+      { unit: '../a.service', from: 0 },
+      'is not a valid unit name',
+    ],
+  ])('rejects a request with %s', async (_what, method, params, message) => {
     await using node = await served();
 
     const call = sendCall(node.socket, () => ({ method, params }), { form: callForm(method) });
@@ -122,7 +137,7 @@ describe('a program of a node', () => {
       ['b.service'],
       { error: { code: 'E_UNIT_START', message: 'Unit b.service not found.' } },
     ],
-  ])('of another version sends %s %j, and gets %j', async (call, words, answer) => {
+  ])('keeps the wire format for other versions: %s %j returns %j', async (call, words, answer) => {
     await using node = await served();
     node.unit('a.service', '[Service]\nExecStart=/a\n');
     const form: CallForm = {
@@ -136,12 +151,12 @@ describe('a program of a node', () => {
   });
 });
 
-describe('unit files', () => {
+describe('unit files over the control socket', () => {
   const text = '[Service]\nExecStart=/a\n[Install]\nWantedBy=multi-user.target\n';
   const wants = '/systemd/system/multi-user.target.wants/a.service';
   const source = '/etc/systemd/system/a.service';
 
-  it('are enabled and disabled, and each link is told once', async () => {
+  it('enables and disables a unit, reporting each link once', async () => {
     await using node = await served();
     const { files } = node.control;
     node.unit('a.service', text);
@@ -158,7 +173,7 @@ describe('unit files', () => {
     expect(await files.stateOf('a.service')).toBe('enabled-runtime');
   });
 
-  it('are masked where nothing would be lost', async () => {
+  it('masks a unit only if that overwrites no file', async () => {
     await using node = await served();
     const { files } = node.control;
     node.unit('a.service', text);
@@ -181,7 +196,7 @@ describe('unit files', () => {
     expect(readFileSync(join(node.path, source), 'utf8')).toBe(text);
   });
 
-  it('are shown with their drop-ins', async () => {
+  it("returns a unit's text with its drop-ins", async () => {
     await using node = await served();
     node.unit('a@.service', text);
     node.put('run/systemd/system/a@1.service.d/10.conf', '[Service]\nNice=1\n');
@@ -194,8 +209,8 @@ describe('unit files', () => {
   });
 });
 
-describe('logs', () => {
-  it('are read from any byte, from the end, and anew when they were cut', async () => {
+describe('logs over the control socket', () => {
+  it('reads from an offset, from the end, and from the start if the log was truncated', async () => {
     await using node = await served();
     node.put('logs/a.service.log', 'one\ntwo\n');
     const { logs } = node.control;

@@ -8,7 +8,7 @@ import { nodeRoot } from '../node-root.js';
 
 const service = '[Service]\nExecStart=/bin/true\n';
 
-it.each(['a.service', 'a.service.d/10.conf'])('%s is refused above 4 MiB', async (name) => {
+it.each(['a.service', 'a.service.d/10.conf'])('rejects %s if it exceeds 4 MiB', async (name) => {
   await using node = nodeRoot();
   node.put('etc/systemd/system/a.service', service);
   node.put(`etc/systemd/system/${name}`, `${service}#`.padEnd(4 * 1024 * 1024 + 1, 'x'));
@@ -18,7 +18,7 @@ it.each(['a.service', 'a.service.d/10.conf'])('%s is refused above 4 MiB', async
   );
 });
 
-it('a drop-in may have more options and names than a call has arguments', async () => {
+it('loads a drop-in with more options and names than a function call can take as arguments', async () => {
   await using node = nodeRoot();
   node.put('etc/systemd/system/a.service', service);
   const names = `[Unit]\nAfter=${'a '.repeat(200_000)}\n`;
@@ -35,7 +35,7 @@ it('a drop-in may have more options and names than a call has arguments', async 
   expect(checkUnitText('a.service', names, false)).toHaveLength(20);
 });
 
-it('an environment file with long runs of spaces and quotes is read', () => {
+it('parses an environment file with long runs of spaces and quotes', () => {
   const quotes = '"'.repeat(1_000_000);
   const text = `a${' '.repeat(1_000_000)}b\nA=x${quotes}\nB = "c d" \n`;
 

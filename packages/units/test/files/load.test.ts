@@ -11,8 +11,8 @@ function valueOf(root: string, name: string, key: string): readonly string[] | s
   return loaded.kind === 'loaded' ? loaded.unit.names('Service', key) : loaded.kind;
 }
 
-describe('a unit is found', () => {
-  it('in the first folder of the search path that has it', async () => {
+describe('loadUnit', () => {
+  it('uses the first directory in the search path that has the unit', async () => {
     await using node = nodeRoot();
     node.put('usr/lib/systemd/system/a.service', '[Service]\nx=usr\n');
     node.put('run/systemd/system/a.service', '[Service]\nx=run\n');
@@ -23,7 +23,7 @@ describe('a unit is found', () => {
     expect([before, valueOf(node.path, 'a.service', 'x')]).toEqual([['run'], ['etc']]);
   });
 
-  it('with its drop-ins by file name over all folders; of equal names the higher folder wins', async () => {
+  it('merges drop-ins from all directories by file name, preferring the earlier directory for equal names', async () => {
     await using node = nodeRoot();
     node.put('usr/lib/systemd/system/a.service', '[Service]\nx=0\n');
     node.put('run/systemd/system/a.service.d/20.conf', '[Service]\nx=20run\n');
@@ -35,7 +35,7 @@ describe('a unit is found', () => {
     expect(valueOf(node.path, 'a.service', 'x')).toEqual(['0', '10', '20run', '30etc']);
   });
 
-  it('from its template, with the drop-ins of both', async () => {
+  it('loads an instance from its template, with the drop-ins of both', async () => {
     await using node = nodeRoot();
     node.unit('a@.service', '[Service]\nx=t\n');
     node.unit('a@.service.d/1.conf', '[Service]\nx=d\n');
@@ -44,7 +44,7 @@ describe('a unit is found', () => {
     expect(valueOf(node.path, 'a@1.service', 'x')).toEqual(['t', 'd', 'i']);
   });
 
-  it('masked by a link to /dev/null or by an empty file', async () => {
+  it('treats a link to /dev/null or an empty file as a mask', async () => {
     await using node = nodeRoot();
     node.unit('a.service', '');
     symlinkSync('/dev/null', join(node.path, 'etc/systemd/system/b.service'));
@@ -55,15 +55,18 @@ describe('a unit is found', () => {
     ]);
   });
 
-  it.each(['../../../secret.service', '..', '', 'a/b.service'])('never as %j', async (name) => {
-    await using node = nodeRoot();
-    node.put('secret.service', '[Service]\nx=1\n');
-    node.unit('a/b.service', '[Service]\nx=1\n');
+  it.each(['../../../secret.service', '..', '', 'a/b.service'])(
+    'does not find a unit by the name %j',
+    async (name) => {
+      await using node = nodeRoot();
+      node.put('secret.service', '[Service]\nx=1\n');
+      node.unit('a/b.service', '[Service]\nx=1\n');
 
-    expect(loadUnit(node.path, name).kind).toBe('not-found');
-  });
+      expect(loadUnit(node.path, name).kind).toBe('not-found');
+    },
+  );
 
-  it('through absolute links below the root, and not through ones that lead out', async () => {
+  it('resolves absolute links inside the root, never on the host', async () => {
     await using node = nodeRoot();
     node.put('usr/lib/systemd/system/a.service', '[Service]\nx=1\n');
     mkdirSync(join(node.path, 'etc/systemd/system'), { recursive: true });
@@ -77,7 +80,7 @@ describe('a unit is found', () => {
   });
 });
 
-describe('a path below a root', () => {
+describe('resolving a path inside a root', () => {
   it.each([
     ['/a/b', '/a/b'],
     ['../../a', '/a'],
@@ -85,7 +88,7 @@ describe('a path below a root', () => {
     ['/abs/x', '/etc/x'],
     ['/abs', '/etc'],
     ['/far/x', '/x'],
-  ])('%s is %s', async (path, wanted) => {
+  ])('resolves %s to %s', async (path, wanted) => {
     await using node = nodeRoot();
     symlinkSync('../../..', join(node.path, 'up'));
     symlinkSync('/etc', join(node.path, 'abs'));
@@ -94,7 +97,7 @@ describe('a path below a root', () => {
     expect(resolveBelow(node.path, path)).toBe(join(node.path, wanted));
   });
 
-  it('keeps a link at its end when that is not to be followed', async () => {
+  it('does not follow a final link when followLast is false', async () => {
     await using node = nodeRoot();
     symlinkSync('/etc', join(node.path, 'abs'));
 
@@ -102,8 +105,8 @@ describe('a path below a root', () => {
   });
 });
 
-describe('enabling a unit', () => {
-  it('links a template as its DefaultInstance=, and only then', async () => {
+describe('enableUnit', () => {
+  it('links a template only if it has a DefaultInstance=', async () => {
     await using node = nodeRoot();
     node.unit('a@.service', '[Install]\nWantedBy=%p.target\nDefaultInstance=x\n');
     node.unit('b@.service', '[Install]\nWantedBy=b.target\n');
@@ -119,7 +122,7 @@ describe('enabling a unit', () => {
     ]);
   });
 
-  it('links it where [Install] says, also what it names in Also=', async () => {
+  it('creates the links that [Install] specifies, including those of the Also= units', async () => {
     await using node = nodeRoot();
     node.unit(
       'a.service',
@@ -157,7 +160,7 @@ describe('enabling a unit', () => {
     );
   });
 
-  it('replaces links that are there', async () => {
+  it('replaces existing links', async () => {
     await using node = nodeRoot();
     node.unit('a.service', '[Install]\nWantedBy=x.target\n');
     mkdirSync(join(node.path, 'etc/systemd/system/x.target.wants'));
@@ -170,7 +173,7 @@ describe('enabling a unit', () => {
     );
   });
 
-  it('makes no link for a name that leads elsewhere', async () => {
+  it('creates no link for a name with path traversal', async () => {
     await using node = nodeRoot();
     node.unit('a.service', '[Install]\nWantedBy=../../../../evil\nAlias=../x\n');
 
@@ -182,7 +185,7 @@ describe('enabling a unit', () => {
     expect(readdirSync(node.path).sort()).toEqual(['etc', 'logs']);
   });
 
-  it('says why it did not', async () => {
+  it('returns the reason for skipping a masked or missing unit', async () => {
     await using node = nodeRoot();
     node.unit('m.service', '');
 

@@ -7,7 +7,7 @@ function pairs(text: string): string[] {
   );
 }
 
-describe('a unit file', () => {
+describe('parseUnitFile', () => {
   it.each([
     ['[A]\nx=1\n\n# c\n; c\n  # c\ny = 2 ', ['2 [A] x=1', '7 [A] y=2']],
     ['[A]\r\nx=1\r\n', ['2 [A] x=1']],
@@ -21,7 +21,7 @@ describe('a unit file', () => {
     ['[A]\nx=end\\', ['2 [A] x=end']],
     ['[A]\nx=a=b=c\nempty=', ['2 [A] x=a=b=c', '3 [A] empty=']],
     ['', []],
-  ])('%j reads as %j', (text, wanted) => {
+  ])('parses %j as %j', (text, wanted) => {
     expect(pairs(text)).toEqual(wanted);
   });
 
@@ -38,7 +38,7 @@ describe('a unit file', () => {
       ['2 [A] ExecStart=/a'],
       'a.service:3: "b c" is ignored: it is not KEY=VALUE. The previous line may be missing a trailing \\',
     ],
-  ])('%j reads as %j, and says what it ignores: %s', (text, wanted, warning) => {
+  ])('parses %j as %j and warns: %s', (text, wanted, warning) => {
     const ignored: string[] = [];
     parseUnitFile(text, 'a.service', (one) => ignored.push(one));
 
@@ -46,7 +46,7 @@ describe('a unit file', () => {
     expect(ignored).toEqual([warning]);
   });
 
-  it('is refused where a section is broken, as systemd does', () => {
+  it('rejects a malformed section header, as systemd does', () => {
     expect(() => parseUnitFile('[A] garbage\nx=1', 'a.service')).toThrow(
       expect.objectContaining({
         code: 'E_UNIT_FILE',
@@ -56,30 +56,30 @@ describe('a unit file', () => {
   });
 });
 
-describe('options of a unit', () => {
+describe('Unit options', () => {
   const text = '[S]\nl=1\nl=2\ns=a\ns=b\nr=1\nr=\nr=2\nr=3\nz=1\nz=\nn=a b\nn=c\n';
   const unit = new Unit('a.service', parseUnitFile(text, 'a'));
 
-  it('add up when they are lists', () => {
+  it('accumulates the values of a list option', () => {
     expect(unit.list('S', 'l').map(({ value }) => value)).toEqual(['1', '2']);
     expect(unit.names('S', 'n')).toEqual(['a', 'b', 'c']);
   });
 
-  it('are overwritten when one value is asked for', () => {
+  it('returns the last value of a scalar option', () => {
     expect(unit.get('S', 's')).toBe('b');
   });
 
-  it('are reset by an empty assignment', () => {
+  it('resets an option on an empty assignment', () => {
     expect(unit.list('S', 'r').map(({ value }) => value)).toEqual(['2', '3']);
     expect(unit.get('S', 'z')).toBeUndefined();
   });
 
-  it('of another section do not count', () => {
+  it('keeps the options of different sections separate', () => {
     expect(unit.get('T', 's')).toBeUndefined();
   });
 });
 
-describe('values', () => {
+describe('value parsers', () => {
   it.each([
     ['5', 5_000],
     ['0', 0],
@@ -113,7 +113,7 @@ describe('values', () => {
     ['1Month', undefined],
     ['1\u00b5sec', undefined],
     [`${'1'.repeat(50)}!`, undefined],
-  ])('the time span %j is %s ms', (text, wanted) => {
+  ])('parses the time span %j as %s ms', (text, wanted) => {
     expect(parseTimeSpan(text)).toBe(wanted);
   });
 
@@ -125,7 +125,7 @@ describe('values', () => {
     ['f', false],
     ['maybe', undefined],
     [undefined, undefined],
-  ])('the boolean %j is %s', (text, wanted) => {
+  ])('parses the boolean %j as %s', (text, wanted) => {
     expect(parseBoolean(text)).toBe(wanted);
   });
 });

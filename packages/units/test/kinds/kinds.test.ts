@@ -19,8 +19,8 @@ async function stateOf({ supervisor }: FakeNode, name: string): Promise<string |
   return unit && `${unit.loadState} ${unit.activeState} ${unit.subState}`;
 }
 
-describe('a target', () => {
-  it('starts what it wants and needs, and is reached after that', async () => {
+describe('target units', () => {
+  it('starts the units that it wants and requires, and becomes active after them', async () => {
     await using node = world({
       'app.target': '[Unit]\nRequires=db.service\nWants=web.service',
       'db.service': '',
@@ -39,14 +39,14 @@ describe('a target', () => {
     expect(await stateOf(node, 'app.target')).toBe('loaded active active');
   });
 
-  it('fails with what it needs', async () => {
+  it('fails if a required unit is missing', async () => {
     await using node = world({ 'app.target': '[Unit]\nRequires=none.service' });
 
     expect(await node.supervisor.start('app.target')).toBe('dependency');
     expect(node.reasonOf('app.target')).toBe('Unit none.service not found.');
   });
 
-  it('stops with its parts, and with what it conflicts with', async () => {
+  it('stops with its PartOf= units when a conflicting target starts', async () => {
     await using node = world({
       'day.target': '[Unit]\nWants=a.service\nConflicts=night.target',
       'night.target': '[Unit]\nWants=b.service',
@@ -63,7 +63,7 @@ describe('a target', () => {
     expect(node.stateOf('b.service')).toBe('active');
   });
 
-  it('without a file is always there, and starts what wants to be started with it', async () => {
+  it('is always active without a file, and starts the units that are wanted by it', async () => {
     await using node = world({ 'a.service': '[Install]\nWantedBy=network.target' });
     await node.supervisor.manager.enable('a.service', { runtime: false });
 
@@ -73,7 +73,7 @@ describe('a target', () => {
   });
 });
 
-it('an agent loads, starts and unloads a timer with its service', async () => {
+it('lets an agent load, start and unload a timer with its service', async () => {
   await using node = world({});
   const { manager } = node.supervisor;
   const told: string[] = [];
@@ -107,7 +107,7 @@ it.each([
   ['web.slice', 'process nodes have no control groups; use --runtime docker'],
   ['web.scope', 'scopes are created only by programs, and process nodes have no control groups'],
   ['dev-sda.device', 'process nodes have no devices'],
-])('%s is skipped with the reason, and so is what needs it', async (name, reason) => {
+])('skips %s and the units that require it, with the reason', async (name, reason) => {
   await using node = world({ 'a.service': `[Unit]\nRequires=${name}` });
 
   expect(await node.supervisor.start(name)).toBe('skipped');

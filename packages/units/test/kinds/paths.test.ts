@@ -25,13 +25,13 @@ async function world(lines: string, before: (node: NodeRoot) => void = () => und
   });
 }
 
-describe('a path unit starts its service', () => {
+describe('path units', () => {
   it.each([
     ['PathExists=/srv/x', 'srv/x'],
     ['PathExistsGlob=/srv/*.job', 'srv/1.job'],
     ['DirectoryNotEmpty=/srv/spool', 'srv/spool/x'],
     ['PathExists=/srv/other\nPathExists=/srv/%p', 'srv/a'],
-  ])('while %s is so', async (lines, file) => {
+  ])('starts the service for as long as %s holds', async (lines, file) => {
     await using node = await world(lines);
     expect(await node.startsAfter()).toBe(0);
     expect(await node.stateOfPath()).toBe('active waiting');
@@ -46,23 +46,23 @@ describe('a path unit starts its service', () => {
     expect(await node.startsAfter()).toBe(2);
   });
 
-  it('at once where the path is there already', async () => {
+  it('starts the service immediately if the path already exists', async () => {
     await using node = await world('PathExists=/srv/x', (node) => node.put('srv/x', ''));
 
     expect(await node.startsAfter(0)).toBe(1);
   });
 
   it.each([
-    ['PathChanged=/srv/x', 'is made', (node: NodeRoot) => node.put('srv/x', 'a')],
+    ['PathChanged=/srv/x', 'is created', (node: NodeRoot) => node.put('srv/x', 'a')],
     ['PathModified=/srv/old', 'is written', (node: NodeRoot) => node.put('srv/old', 'more')],
     ['PathChanged=/srv/old', 'is removed', ({ path }: NodeRoot) => rmSync(join(path, 'srv/old'))],
-    ['PathChanged=/srv', 'gets a file', (node: NodeRoot) => node.put('srv/new', '')],
+    ['PathChanged=/srv', 'gains a file', (node: NodeRoot) => node.put('srv/new', '')],
     [
       'PathModified=/srv',
-      'has a file that is written',
+      'contains a file that is written',
       (node: NodeRoot) => node.put('srv/old', '1'),
     ],
-  ])('once when the path of %s %s', async (lines, _, change) => {
+  ])('starts the service once when the path of %s %s', async (lines, _, change) => {
     await using node = await world(lines, (node) => node.put('srv/old', ''));
     expect(await node.startsAfter()).toBe(0);
 
@@ -72,7 +72,7 @@ describe('a path unit starts its service', () => {
     expect(await node.startsAfter()).toBe(1);
   });
 
-  it('with PathChanged= when the writing is over, with PathModified= at the first of it', async () => {
+  it('waits for writes to finish with PathChanged=, but not with PathModified=', async () => {
     const write = async (key: string): Promise<number> => {
       await using node = await world(`${key}=/srv/x`, (node) => node.put('srv/x', ''));
       await node.startsAfter(0);
@@ -87,7 +87,7 @@ describe('a path unit starts its service', () => {
     expect(await write('PathModified')).toBe(1);
   });
 
-  it('not for what the service itself changes', async () => {
+  it('ignores changes made while the service is running', async () => {
     await using node = await world('PathChanged=/srv/x');
     node.put('srv/x', '');
     expect(await node.startsAfter()).toBe(1);
@@ -99,7 +99,7 @@ describe('a path unit starts its service', () => {
   });
 });
 
-it('takes a path that leads in a circle for one that is not there', async () => {
+it('treats a path with a symlink loop as missing', async () => {
   await using node = await world('PathExists=/srv/x/y\nPathChanged=/srv/x/z', ({ path }) => {
     mkdirSync(join(path, 'srv'));
     symlinkSync('x', join(path, 'srv/x'));
@@ -112,7 +112,7 @@ it('takes a path that leads in a circle for one that is not there', async () => 
   expect(await node.startsAfter()).toBe(1);
 });
 
-it('makes the folders that it watches with MakeDirectory=', async () => {
+it('creates the watched directories with MakeDirectory=', async () => {
   await using node = await world(
     'PathExists=/none/x\nDirectoryNotEmpty=/srv/in\nMakeDirectory=yes\nDirectoryMode=0700',
   );
@@ -121,7 +121,7 @@ it('makes the folders that it watches with MakeDirectory=', async () => {
   expect(() => statSync(join(node.path, 'none'))).toThrow('ENOENT');
 });
 
-it('fails when its service is started too often, and says so', async () => {
+it('fails with the reason when its service hits the start limit', async () => {
   await using node = await world('PathExists=/srv/x', (node) => node.put('srv/x', ''));
   node.processes.ends('/a', {});
 
@@ -130,7 +130,7 @@ it('fails when its service is started too often, and says so', async () => {
   expect(node.reasonOf('a.path')).toMatch(/^a\.service does not start: .*start limit hit/);
 });
 
-it('a path unit that was stopped starts nothing, also while the node goes down', async () => {
+it('starts nothing after the path unit or the node has been stopped', async () => {
   await using node = await world('DirectoryNotEmpty=/srv');
   await node.supervisor.stop('a.path');
   mkdirSync(join(node.path, 'srv/x'), { recursive: true });
@@ -150,7 +150,7 @@ it.each([
     'PathExists=srv/x',
     'a.path watches nothing: it needs PathExists=, PathChanged= or another path',
   ],
-])('a path unit with %j fails with the reason', async (lines, reason) => {
+])('fails a path unit with %j because it watches nothing', async (lines, reason) => {
   await using node = await world(lines);
 
   expect(node.stateOf('a.path')).toBe('failed');

@@ -15,11 +15,11 @@ const port = 4100;
 /** A service that responds to each connection with its LISTEN_* variables, and logs each datagram. */
 const program = `
 const { LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID } = process.env;
-const facts = [LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID === String(process.pid)].join(' ');
+const info = [LISTEN_FDS, LISTEN_FDNAMES, LISTEN_PID === String(process.pid)].join(' ');
 for (let fd = 3; fd < 3 + Number(LISTEN_FDS); fd += 1) {
   if (process.argv[2] === String(fd)) {
     require('node:dgram').createSocket('udp4').on('message', (text) => console.log('got ' + text)).bind({ fd });
-  } else require('node:net').createServer((socket) => socket.end(facts)).listen({ fd });
+  } else require('node:net').createServer((socket) => socket.end(info)).listen({ fd });
 }`;
 
 /** Creates a node with an a.socket that has these lines, and an a.service that runs `program`. */
@@ -42,8 +42,8 @@ function ask(where: NetConnectOpts): Promise<string> {
   });
 }
 
-describe('a socket unit', () => {
-  it('starts its service for whoever comes, and keeps the sockets while that is down', async () => {
+describe('socket units', () => {
+  it('starts the service on a connection, and keeps the sockets open while the service is down', async () => {
     await using node = world(
       `ListenStream=${port}\nListenStream=/run/%p/x.sock\nFileDescriptorName=web\nSocketMode=0600`,
     );
@@ -69,7 +69,7 @@ describe('a socket unit', () => {
   });
 
   it.each(['stop', 'killAll'] as const)(
-    'listens no more after %s during its start',
+    'stops listening after %s during its start',
     async (end) => {
       await using node = world(`ListenStream=${port}`);
       const start = node.supervisor.start('a.socket');
@@ -83,7 +83,7 @@ describe('a socket unit', () => {
     },
   );
 
-  it('hands over datagrams that came before the service', async () => {
+  it('delivers datagrams that arrived before the service started', async () => {
     const service = `ExecStart=${process.execPath} /%p.js 3`;
     await using node = world(`ListenDatagram=0.0.0.0:${port}`, service);
     await node.supervisor.start('a.socket');
@@ -97,7 +97,7 @@ describe('a socket unit', () => {
     await until('the datagram', isThere);
   });
 
-  it('fails when its service does not come up, and refuses whoever waits', async () => {
+  it('fails and resets waiting connections if the service does not start', async () => {
     await using node = world(`ListenStream=${port}`, 'Type=oneshot\nExecStart=/bin/false');
     await node.supervisor.start('a.socket');
 
@@ -107,7 +107,7 @@ describe('a socket unit', () => {
     expect(node.reasonOf('a.socket')).toMatch(/^a\.service does not start: .*start limit hit/);
   });
 
-  it('fails with its line where the address is taken, or somebody else has it', async () => {
+  it("fails with the line number if the address is in use or is not the node's", async () => {
     const other = createServer().listen(port + 1, address);
     onTestFinished(() => void other.close());
     await using node = world(`ListenStream=${port}\nListenStream=${port + 1}`);
@@ -127,7 +127,7 @@ describe('a socket unit', () => {
   });
 });
 
-it('Accept=yes is skipped with its line, and so is a socket for a service that is not there', async () => {
+it('skips a socket with Accept=yes, naming the line, and a socket whose service is missing', async () => {
   await using node = world(`ListenStream=${port}\nAccept=yes`);
   node.unit('sshd.socket', `[Socket]\nListenStream=${port}`);
 
@@ -137,7 +137,7 @@ it('Accept=yes is skipped with its line, and so is a socket for a service that i
   expect(node.reasonOf('sshd.socket')).toBe('Unit sshd.service not found.');
 });
 
-it('is skipped with the line of a command, which would have to run beside the service', async () => {
+it('skips a socket with an Exec command, naming the line', async () => {
   await using node = world(`ListenStream=${port}\nNoDelay=yes\nExecStartPre=/bin/true`);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
@@ -152,7 +152,7 @@ it.each([
   ['ListenSequentialPacket=/run/x', 'Corral does not open sequential packet sockets'],
   ['ListenDatagram=/run/x', 'Corral does not open Unix datagram sockets'],
   ['ListenStream=@x', 'abstract sockets belong to the host, not to a node'],
-])('%s is skipped with its line and the reason', async (line, reason) => {
+])('skips a socket with %s, naming the line and the reason', async (line, reason) => {
   await using node = world(line);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');

@@ -25,36 +25,40 @@ function world(lines: string, service = 'Type=oneshot') {
 const minute = 60_000;
 const hour = 60 * minute;
 
-describe('a timer starts its service', () => {
+describe('timer units', () => {
   it.each([
-    ['at the times of its calendar', 'OnCalendar=*:0/15', [4 * minute, 19 * minute, 34 * minute]],
     [
-      'at times of several calendars',
+      'at the times of its calendar expression',
+      'OnCalendar=*:0/15',
+      [4 * minute, 19 * minute, 34 * minute],
+    ],
+    [
+      'at the times of several calendar expressions',
       'OnCalendar=13:00\nOnCalendar=12:30',
       [4 * minute, 34 * minute],
     ],
-    ['once, some time after its own start', 'OnActiveSec=1min 30s', [2 * minute]],
+    ["once, relative to the timer's activation", 'OnActiveSec=1min 30s', [2 * minute]],
     [
-      'once, some time after the boot',
+      'once for each time relative to the boot',
       'OnBootSec=2min\nOnStartupSec=5min',
       [2 * minute, 5 * minute],
     ],
     [
-      'again, some time after the last start',
+      'repeatedly, relative to its last start',
       'OnActiveSec=1min\nOnUnitActiveSec=10min',
       [minute, 11 * minute, 21 * minute],
     ],
     [
-      'again, some time after the last end',
+      'repeatedly, relative to its last exit',
       'OnActiveSec=1min\nOnUnitInactiveSec=2min',
       [minute, 3 * minute, 5 * minute],
     ],
     [
-      'not by times that an empty one takes back',
+      'only at the times that follow an empty assignment',
       'OnCalendar=*:0/15\nOnActiveSec=\nOnBootSec=1h',
       [hour],
     ],
-  ])('%s', async (_, lines, times) => {
+  ])('starts the service %s', async (_, lines, times) => {
     await using node = world(lines);
     await node.supervisor.manager.enable('a.timer', { runtime: false });
     await node.supervisor.boot();
@@ -68,7 +72,7 @@ describe('a timer starts its service', () => {
     expect(seen).toEqual(times);
   });
 
-  it('in the time zone of the node', async () => {
+  it("uses the node's time zone", async () => {
     await using node = world('OnCalendar=15:00');
     node.put('etc/hostname', '');
     symlinkSync('../usr/share/zoneinfo/Europe/Berlin', join(node.path, 'etc/localtime'));
@@ -80,7 +84,7 @@ describe('a timer starts its service', () => {
     expect(node.starts()).toBe(1);
   });
 
-  it('within a minute when the clock on the wall was set', async () => {
+  it('notices within a minute that the wall clock was set forward', async () => {
     await using node = world('OnCalendar=20:00');
     await node.supervisor.start('a.timer');
 
@@ -90,7 +94,7 @@ describe('a timer starts its service', () => {
     expect(node.starts()).toBe(1);
   });
 
-  it('later by a part of RandomizedDelaySec=, the same part each time if it is fixed', async () => {
+  it('delays by less than RandomizedDelaySec=, and always by the same amount with FixedRandomDelay=', async () => {
     await using node = world(
       'OnCalendar=hourly\nRandomizedDelaySec=30min\nFixedRandomDelay=yes\nAccuracySec=1s',
     );
@@ -107,7 +111,7 @@ describe('a timer starts its service', () => {
     expect(new Set(delays).size).toBe(1);
   });
 
-  it('never while it runs, and at once after its end where a time has passed', async () => {
+  it('does not start a running service, and catches up as soon as it exits', async () => {
     await using node = world('OnCalendar=*:0/15', '');
     await node.supervisor.start('a.timer');
 
@@ -120,7 +124,7 @@ describe('a timer starts its service', () => {
     expect(node.starts()).toBe(2);
   });
 
-  it('after the boot for a time that passed while the node was down, if Persistent=', async () => {
+  it('catches up after boot on a time missed while the node was down, with Persistent=', async () => {
     await using node = world('OnCalendar=daily\nPersistent=yes');
     await node.supervisor.manager.enable('a.timer', { runtime: false });
     await node.supervisor.boot();
@@ -135,7 +139,7 @@ describe('a timer starts its service', () => {
     expect(node.starts()).toBe(1);
   });
 
-  it('not while the node is paused, and once afterwards', async () => {
+  it('does not elapse while the node is paused, and catches up once on resume', async () => {
     await using node = world('OnCalendar=minutely');
     await node.supervisor.start('a.timer');
 
@@ -149,8 +153,8 @@ describe('a timer starts its service', () => {
   });
 });
 
-describe('a timer without a further time', () => {
-  it('counts from the first start of its service by somebody else', async () => {
+describe('a timer with no next elapse', () => {
+  it('starts counting when something else first starts its service', async () => {
     await using node = world('OnUnitActiveSec=45');
     await node.supervisor.start('a.timer');
     await node.clock.advance(hour);
@@ -167,7 +171,7 @@ describe('a timer without a further time', () => {
   it.each([
     ['yes', 'active elapsed'],
     ['no', 'inactive dead'],
-  ])('and RemainAfterElapse=%s is %s', async (remains, state) => {
+  ])('with RemainAfterElapse=%s becomes %s', async (remains, state) => {
     await using node = world(`OnActiveSec=1\nRemainAfterElapse=${remains}`);
     await node.supervisor.start('a.timer');
 
@@ -178,7 +182,7 @@ describe('a timer without a further time', () => {
   });
 });
 
-it('a timer that was stopped starts nothing, and leaves no timer of ours behind', async () => {
+it('starts nothing and leaves no pending clock timer after the timer unit is stopped', async () => {
   await using node = world('OnCalendar=minutely');
   await node.supervisor.start('a.timer');
 
@@ -190,7 +194,7 @@ it('a timer that was stopped starts nothing, and leaves no timer of ours behind'
   expect(node.clock.pendingTimers).toBe(0);
 });
 
-it('a timer may name its service by an alias', async () => {
+it('starts a service that the timer names by an alias', async () => {
   await using node = world('OnActiveSec=1\nUnit=other.service', '[Install]\nAlias=other.service');
   await node.supervisor.enable('a.service', { runtime: false });
   await node.supervisor.start('a.timer');
@@ -209,7 +213,7 @@ it.each([
     'OnActiveSec=1\nUnit=b.service',
     'it needs b.service, which failed: b.service has no ExecStart=',
   ],
-])('a timer with %j fails with the reason', async (lines, reason) => {
+])('fails a timer with %j and gives the reason', async (lines, reason) => {
   await using node = world(lines);
   node.unit('b.service', '[Service]\n');
 
@@ -217,7 +221,7 @@ it.each([
   expect(node.reasonOf('a.timer')).toContain(reason);
 });
 
-it('says with its line what does not count', async () => {
+it('warns about ignored timer options with their line numbers', async () => {
   await using node = world(
     'OnActiveSec=1\nOnCalendar=dayly\nUnit=b.timer\nExecStart=/x\nOnClander=x',
   );
@@ -233,7 +237,7 @@ it('says with its line what does not count', async () => {
   ]);
 });
 
-it('systemctl shows timers as systemd does', async () => {
+it('shows timers in systemctl as systemd does', async () => {
   await using node = world('OnCalendar=hourly');
   node.unit('b.timer', '[Timer]\nOnUnitActiveSec=1h\nUnit=b.service\n');
   node.unit('b.service', '[Service]\nExecStart=/b\n');

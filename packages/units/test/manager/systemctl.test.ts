@@ -45,8 +45,8 @@ function answering(answers: Readonly<Record<string, Finished>>) {
   return { ran, units };
 }
 
-describe('systemctl', () => {
-  it('tells of units under the names that were asked for', async () => {
+describe('the systemctl unit manager', () => {
+  it('reports units under the requested names', async () => {
     const { units } = answering({ 'systemctl --all': { code: 0, output: shown } });
 
     expect(await units.states(['alias.service', 'local-fs.target'])).toEqual([
@@ -65,7 +65,7 @@ describe('systemctl', () => {
     ]);
   });
 
-  it('gets the text of a unit as a file that all may read', async () => {
+  it('writes a loaded unit to a world-readable file', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'corral-units-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const units = systemctlUnits((program, words, options) =>
@@ -86,7 +86,7 @@ describe('systemctl', () => {
     expect(statSync(file).mode & 0o777).toBe(0o644);
   });
 
-  it('is not asked for a pattern, which would mean many units', async () => {
+  it('rejects a pattern without running systemctl', async () => {
     const { ran, units } = answering({});
 
     await expect(units.stop('*.service')).rejects.toMatchObject({ code: 'E_UNIT_NAME' });

@@ -5,7 +5,7 @@ import { checkUnitText } from '../../src/options/check-text.js';
 
 const service = (...lines: readonly string[]): string => ['[Service]', ...lines].join('\n');
 
-describe('a unit has a flaw in', () => {
+describe('checkUnitText on invalid units', () => {
   it.each([
     ['a.service', service('ExecStart=/bin/a "b'), 2, /quote in ExecStart= is never closed/],
     ['a.service', service('ExecStart=a', 'Restart=always'), 2, /absolute path/],
@@ -25,7 +25,7 @@ describe('a unit has a flaw in', () => {
     ['a.timer', '[Timer]\nOnCalender=daily', 2, /no such option/],
     ['a.socket', '[Socket]\nExecStart=/bin/a', 2, /no such option|belongs/],
     ['a-b.mount', '[Mount]\nWhere=/a/b c', 2, /a-b\\x20c\.mount/],
-  ])('%s: %j', (name, text, line, message) => {
+  ])('reports a problem in %s: %j', (name, text, line, message) => {
     const flaws = checkUnitText(name, text, true);
 
     expect(flaws).toMatchObject([{ line }]);
@@ -33,7 +33,7 @@ describe('a unit has a flaw in', () => {
   });
 });
 
-describe('a unit has no flaw in', () => {
+describe('checkUnitText on valid units', () => {
   it.each([
     ['a.service', service('ExecStart=/bin/sh -c "a \\', '# between', '  b"', 'PrivateTmp=yes')],
     ['a.service', service('Type=oneshot', 'ExecStart=/bin/a', 'ExecStart=/bin/b')],
@@ -45,11 +45,11 @@ describe('a unit has no flaw in', () => {
     ['a.service', `${service('ExecStart=/bin/a')}\n[X-Fleet]\nGlobal=true`],
     ['a.service', service('ExecStart=/usr/bin/docker run a bash -c "b $(c) | d > e"')],
     ['a.service', service('ExecStart=/bin/a "b | c" $${d} a&b <e>')],
-  ])('%s: %j', (name, text) => {
+  ])('accepts %s: %j', (name, text) => {
     expect(checkUnitText(name, text, true)).toEqual([]);
   });
 
-  it('a drop-in, which need not start anything', () => {
+  it('accepts a drop-in without ExecStart=', () => {
     expect(checkUnitText('a.service', service('Environment=A=b'), false)).toEqual([]);
   });
 });

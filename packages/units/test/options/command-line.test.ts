@@ -8,7 +8,7 @@ import {
   splitWords,
 } from '../../src/options/command-line.js';
 
-describe('words', () => {
+describe('splitWords', () => {
   it.each([
     ['a  b\tc', ['a', 'b', 'c']],
     [`'a b' "c d" e`, ['a b', 'c d', 'e']],
@@ -18,16 +18,16 @@ describe('words', () => {
     ['a\\tb \\s \\x41\\101\\u00e9 \\"', ['a\tb', ' ', 'AAé', '"']],
     ['a;b \\\\', ['a;b', '\\']],
     [`"it's" '"'`, ["it's", '"']],
-  ])('%s are %j', (text, wanted) => {
+  ])('splits %s into %j', (text, wanted) => {
     expect(splitWords(text)).toEqual(wanted);
   });
 
-  it('with an open quote are refused', () => {
+  it('rejects an unclosed quote', () => {
     expect(() => splitWords('a "b')).toThrow(expect.objectContaining({ code: 'E_UNIT_FILE' }));
   });
 });
 
-describe('an Exec line', () => {
+describe('parseExecLine', () => {
   it.each([
     ['/bin/a b', [{ path: '/bin/a', words: ['b'], ignoreFailure: false, expands: true }]],
     ['-/bin/a', [{ path: '/bin/a', words: [], ignoreFailure: true }]],
@@ -41,7 +41,7 @@ describe('an Exec line', () => {
       ],
     ],
     [`/bin/a \\; ";" x`, [{ path: '/bin/a', words: [';', ';', 'x'] }]],
-  ])('%s is read', (text, wanted) => {
+  ])('parses %s', (text, wanted) => {
     expect(parseExecLine(text, 'a:1')).toMatchObject(wanted);
   });
 
@@ -54,12 +54,12 @@ describe('an Exec line', () => {
     ],
     ['@/bin/a', 'E_UNIT_FILE', 'a:1: "@" needs a second argument, the process name'],
     ['/bin/a "x', 'E_UNIT_FILE', 'a:1: unbalanced " in: /bin/a "x'],
-  ])('%s is refused', (text, code, message) => {
+  ])('rejects %s', (text, code, message) => {
     expect(() => parseExecLine(text, 'a:1')).toThrow(expect.objectContaining({ code, message }));
   });
 });
 
-describe('variables', () => {
+describe('variable expansion', () => {
   it.each([
     ['${X}', ['a b']],
     ['p-${X}-${NONE}-s', ['p-a b--s']],
@@ -70,7 +70,7 @@ describe('variables', () => {
     ['$OPEN', ['"x', 'y']],
     ['r=$X', ['r=$X']],
     ['$$X $$', ['$X $']],
-  ])('in the word %s give %j', (word, wanted) => {
+  ])('expands %s to %j', (word, wanted) => {
     const environment = { X: 'a b', Q: '"c d" e', OPEN: '"x y' };
 
     expect(expandWords([word], environment)).toEqual(wanted);
@@ -78,7 +78,7 @@ describe('variables', () => {
 });
 
 describe('Environment=', () => {
-  it('is a list of assignments with quotes', () => {
+  it('parses a list of quoted assignments', () => {
     expect(parseEnvironment(`"X=a b" Y=c 'Z=it is' bad 1=x A=b=c`)).toEqual([
       ['X', 'a b'],
       ['Y', 'c'],
@@ -87,12 +87,12 @@ describe('Environment=', () => {
     ]);
   });
 
-  it('is expanded after it is split', () => {
+  it('expands each word after splitting', () => {
     expect(parseEnvironment('A=%x', (word) => word.replace('%x', 'a b'))).toEqual([['A', 'a b']]);
   });
 });
 
-describe('an EnvironmentFile', () => {
+describe('parseEnvironmentFile', () => {
   it.each([
     ['# c\n; c\nA=1\n\nB = 2 # kept ', ['A=1', 'B=2 # kept']],
     ['export A=1\nB=2', ['B=2']],
@@ -105,7 +105,7 @@ describe('an EnvironmentFile', () => {
     ['A=1\r\nB=2\r\n', ['A=1', 'B=2']],
     ['no equals\n=x\n1A=x\nA=', ['A=']],
     ['A="open', ['A=open']],
-  ])('%j gives %j', (text, wanted) => {
+  ])('parses %j as %j', (text, wanted) => {
     expect(parseEnvironmentFile(text).map((pair) => pair.join('='))).toEqual(wanted);
   });
 });
@@ -130,11 +130,11 @@ describe('specifiers', () => {
     ['100%%', '100%'],
     ['20%/1min 50%', '20%/1min 50%'],
     ['%t %S %u', '/run /var/lib root'],
-  ])('%s is %s', (text, wanted) => {
+  ])('expands %s to %s', (text, wanted) => {
     expect(expandSpecifiers(text, values, 'a')).toBe(wanted);
   });
 
-  it.each(['%z', '%1'])('%s is refused', (text) => {
+  it.each(['%z', '%1'])('rejects the unknown specifier %s', (text) => {
     expect(() => expandSpecifiers(text, values, 'a')).toThrow(
       expect.objectContaining({ code: 'E_UNIT_FILE' }),
     );

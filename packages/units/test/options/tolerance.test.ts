@@ -12,34 +12,34 @@ function world(text: string) {
   return Object.assign(node, { warnings });
 }
 
-describe('a unit runs, with a warning', () => {
+describe('units with ignored lines', () => {
   it.each([
     [
-      'with a line that was to be the rest of the one before',
+      'a missing line continuation',
       '[Service]\nExecStart=/a\n  --level=2\n',
       `${place}:3: "--level=2" is ignored: it is not an option. The previous line may be missing a trailing \\`,
     ],
     [
-      'with a section in small letters',
+      'a lowercase section name',
       '[unit]\nDescription=x\nAfter=b.service\n[Service]\nExecStart=/a\n',
       `${place}:2: [unit] and all its options are ignored: it should be [Unit]`,
     ],
     [
-      'with a section of another kind of unit',
+      'a section of another unit type',
       '[Service]\nExecStart=/a\n[Socket]\nListenStream=1\n',
       `${place}:4: [Socket] and all its options are ignored: a service has no such section`,
     ],
     [
-      'with names of units between commas',
+      'comma-separated unit names',
       '[Unit]\nRequires=b.service,c.service\n[Service]\nExecStart=/a\n',
       `${place}:2: "b.service,c.service" in Requires= is ignored: it is not a valid unit name. Separate names with spaces`,
     ],
     [
-      'with a condition that systemd does not know',
+      'an unknown condition',
       '[Unit]\nConditionMoonPhase=full\n[Service]\nExecStart=/a\n',
       `${place}:2: ConditionMoonPhase= is ignored: systemd has no such condition`,
     ],
-  ])('%s', async (_title, text, warning) => {
+  ])('runs a unit with %s and warns', async (_title, text, warning) => {
     await using node = world(text);
 
     expect(await node.supervisor.start('a.service')).toBe('done');
@@ -48,8 +48,8 @@ describe('a unit runs, with a warning', () => {
   });
 });
 
-describe('a condition', () => {
-  it('on a program of the machine holds: units may run it', async () => {
+describe('conditions', () => {
+  it('finds a program that exists only on the host', async () => {
     await using node = world(
       '[Unit]\nConditionFileIsExecutable=/bin/sh\n[Service]\nExecStart=/a\n',
     );
@@ -58,7 +58,7 @@ describe('a condition', () => {
     expect(node.warnings()).toBeUndefined();
   });
 
-  it("on a missing file of the user's own is explained as that", async () => {
+  it("names the missing file and the line for a user's unit", async () => {
     await using node = world('[Unit]\nConditionPathExists=/etc/%p\n[Service]\nExecStart=/a\n');
 
     expect(await node.supervisor.start('a.service')).toBe('skipped');
@@ -67,7 +67,7 @@ describe('a condition', () => {
     );
   });
 
-  it('of a unit that comes with the node says that this part is still missing', async () => {
+  it('reports a missing component for a unit that ships with the node', async () => {
     await using node = world('');
     const text = '[Unit]\nConditionPathExists=/usr/bin/b\n[Service]\nExecStart=/usr/bin/b\n';
     node.put('usr/lib/systemd/system/b.service', text);
@@ -78,7 +78,7 @@ describe('a condition', () => {
     );
   });
 
-  it('that does not hold is no failure for a unit that needs the other', async () => {
+  it('starts a unit whose required unit has an unmet condition', async () => {
     await using node = world(
       '[Unit]\nRequires=b.service\nAfter=b.service\n[Service]\nExecStart=/a\n',
     );
@@ -89,7 +89,7 @@ describe('a condition', () => {
   });
 });
 
-it('a mistyped ExecStart= is the reason of the failure, and not a warning besides', async () => {
+it('reports a misspelled ExecStart= as the failure reason, without repeating it as a warning', async () => {
   await using node = world('[Service]\nExecStrat=/a\nFoo=1\n');
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -97,7 +97,7 @@ it('a mistyped ExecStart= is the reason of the failure, and not a warning beside
   expect(node.warnings()).toEqual([expect.stringMatching(/:3: Foo= .* is ignored/)]);
 });
 
-it('a quote that stays open is explained with its own line', async () => {
+it('reports an unclosed quote with the line that opens it', async () => {
   await using node = world('[Service]\nExecStart=/bin/sh -c "while true; do\n  a=1\n  done"\n');
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -106,7 +106,7 @@ it('a quote that stays open is explained with its own line', async () => {
   );
 });
 
-it('files of other editors read alike, and bytes that are no text are refused with their place', async () => {
+it('reads UTF-16, BOMs and CRLF, and rejects invalid bytes with their location', async () => {
   await using node = world('');
   const unit = '\ufeff[Service]\r\nEnvironmentFile=/etc/names\r\nExecStart=/a ${X}\r\n';
   writeFileSync(join(node.path, place), Buffer.from(unit, 'utf16le'));
@@ -122,7 +122,7 @@ it('files of other editors read alike, and bytes that are no text are refused wi
   expect(node.reasonOf('b.service')).toMatch(/^\/etc\/systemd\/system\/b\.service: .*2/);
 });
 
-it('a folder or a circle of links in the place of a unit file fails that unit, and nothing else', async () => {
+it('fails only the affected unit if its file is a directory or a symlink loop', async () => {
   await using node = world(
     '[Unit]\nWants=folder.service circle.service\n[Service]\nExecStart=/a\n',
   );

@@ -18,7 +18,7 @@ function logOf(node: NodeRoot, name: string): string {
 
 const shellIsOurs = { ...plainMapping, isOwnServer: (path: string) => path === '/bin/sh' };
 
-it('a process is listed also while it becomes another program', async () => {
+it('lists a process even while it is in the middle of an exec', async () => {
   const again = '[ "$1" -gt 0 ] && exec sh -c "$0" "$0" $(($1 - 1))';
   const invocation = randomUUID();
   const env = { PATH: '/usr/bin:/bin', INVOCATION_ID: invocation };
@@ -32,7 +32,7 @@ it('a process is listed also while it becomes another program', async () => {
 });
 
 describe('real processes', () => {
-  it('get their environment, folder and umask, and their output goes to the log', async () => {
+  it('applies the environment, working directory and umask, and logs the output', async () => {
     await using node = nodeRoot();
     node.put('etc/env', 'B="two words"\n');
     node.put('srv/here', '');
@@ -52,32 +52,32 @@ describe('real processes', () => {
     expect(statSync(join(node.path, 'srv/made')).mode & 0o777).toBe(0o600);
   });
 
-  it('leave nothing behind in their group when the main one ends', async () => {
+  it('kills the rest of the group when the main process exits', async () => {
     await using node = nodeRoot();
     node.unit(
       'a.service',
       '[Service]\nExecStart=/bin/sh -c "sleep 600 & echo $! >&2; exec sleep 601"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the child writes its pid', () => logOf(node, 'a.service').trim() !== '');
+    await until('the child to write its pid', () => logOf(node, 'a.service').trim() !== '');
     const child = Number(logOf(node, 'a.service').trim());
     const main = node.supervisor.pidOf('a.service')!;
 
     process.kill(main, 'SIGKILL');
-    await until('the child ends', () => !isAlive(child));
+    await until('the child to exit', () => !isAlive(child));
 
     expect(node.stateOf('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toBe('killed by SIGKILL');
   });
 
-  it('that ignore SIGTERM or are stopped end by SIGKILL', async () => {
+  it('sends SIGKILL to a paused process that ignores SIGTERM', async () => {
     await using node = nodeRoot();
     node.unit(
       'a.service',
       '[Service]\nTimeoutStopSec=200ms\nExecStart=/bin/sh -c "trap : TERM; echo ready; while :; do sleep 0.05; done"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the trap is set', () => logOf(node, 'a.service').includes('ready'));
+    await until('the trap to be set', () => logOf(node, 'a.service').includes('ready'));
     const pid = node.supervisor.pidOf('a.service')!;
     node.supervisor.signalAll('SIGSTOP');
 
@@ -88,7 +88,7 @@ describe('real processes', () => {
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
-  it('say READY=1 on the pipe that they hold, and see it close', async () => {
+  it('becomes active when a server writes READY=1 to its pipe', async () => {
     await using node = nodeRoot({ mapping: shellIsOurs });
     node.unit(
       'a.service',
@@ -101,7 +101,7 @@ describe('real processes', () => {
     expect(node.changes).toEqual(['a.service activating', 'a.service active']);
   });
 
-  it('that end before they are ready fail the start', async () => {
+  it('fails the start if the process exits before it is ready', async () => {
     await using node = nodeRoot({ mapping: shellIsOurs });
     node.unit('a.service', '[Service]\nType=notify\nExecStart=/bin/sh -c "exit 4"\n');
 
@@ -109,7 +109,7 @@ describe('real processes', () => {
     expect(node.reasonOf('a.service')).toBe('/bin/sh exited with 4');
   });
 
-  it('that cannot be executed fail the start and say why', async () => {
+  it('fails the start with the reason if the program cannot be executed', async () => {
     await using node = nodeRoot();
     node.unit('a.service', '[Service]\nExecStart=/nonexistent/program\n');
 
@@ -119,7 +119,7 @@ describe('real processes', () => {
     );
   });
 
-  it('start again after a crash, with another pid', async () => {
+  it('restarts a crashed service with a new pid', async () => {
     await using node = nodeRoot();
     node.unit(
       'a.service',
@@ -130,29 +130,26 @@ describe('real processes', () => {
 
     process.kill(first, 'SIGKILL');
     await until(
-      'it runs again',
+      'the service to restart',
       () => ![undefined, first].includes(node.supervisor.pidOf('a.service')),
     );
 
     expect(node.stateOf('a.service')).toBe('active');
   });
 
-  it.each(['killAll', 'stopAll'] as const)(
-    'nothing is started after %s by a start that was under way',
-    async (end) => {
-      await using node = nodeRoot();
-      node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/bin/sleep 600\n');
-      node.unit(
-        'b.service',
-        '[Unit]\nWants=a.service\nAfter=a.service\n[Service]\nExecStart=/bin/sleep 601\n',
-      );
-      const starting = node.supervisor.start('b.service');
-      await until('the first to run', () => node.supervisor.pidOf('a.service') !== undefined);
+  it.each(['killAll', 'stopAll'] as const)('cancels a pending start on %s', async (end) => {
+    await using node = nodeRoot();
+    node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/bin/sleep 600\n');
+    node.unit(
+      'b.service',
+      '[Unit]\nWants=a.service\nAfter=a.service\n[Service]\nExecStart=/bin/sleep 601\n',
+    );
+    const starting = node.supervisor.start('b.service');
+    await until('a.service to run', () => node.supervisor.pidOf('a.service') !== undefined);
 
-      await node.supervisor[end]();
+    await node.supervisor[end]();
 
-      expect(await starting).toBe('canceled');
-      expect(node.supervisor.pidOf('b.service')).toBeUndefined();
-    },
-  );
+    expect(await starting).toBe('canceled');
+    expect(node.supervisor.pidOf('b.service')).toBeUndefined();
+  });
 });

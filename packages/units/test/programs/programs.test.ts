@@ -45,8 +45,8 @@ function world() {
 
 const install = '[Install]\nWantedBy=multi-user.target\n';
 
-describe('systemctl of a node', () => {
-  it.each(managerRules)('serves programs that know only systemd: $name', async ({ check }) => {
+describe('systemctl on a node', () => {
+  it.each(managerRules)('satisfies the systemctl unit manager: $name', async ({ check }) => {
     await using node = programsOf(nodeRoot(), systemClock);
     // That manager writes and removes unit files itself, with sh and rm.
     const run: Run = async (program, words, { input = '' } = {}) => {
@@ -96,7 +96,7 @@ describe('systemctl of a node', () => {
     ['kexec', 1, 'systemctl: kexec requires systemd; use --runtime docker\n'],
     ['reboot now', 1, 'Too many arguments.\n'],
     ['--bogus', 1, "systemctl: Unknown option '--bogus'\n"],
-  ])('%s: exit code %i', async (line, code, err) => {
+  ])('runs "%s" with exit code %i', async (line, code, err) => {
     await using node = world();
     node.unit('a.service', '[Service]\nExecStart=/a\n');
     node.unit('up.service', '[Service]\nExecStart=/up\n');
@@ -109,7 +109,7 @@ describe('systemctl of a node', () => {
     expect(await node.run(line)).toEqual({ code, out: '', err });
   });
 
-  it('reboots the node and turns it off', async () => {
+  it('reboots and turns off the node', async () => {
     await using node = world();
 
     for (const line of ['reboot --force', 'poweroff', '-i halt']) {
@@ -133,7 +133,7 @@ describe('systemctl of a node', () => {
     ['list-units --plain --no-legend --state=running', 0, 'up.service loaded active running Up\n'],
     ['list-unit-files --no-legend', 0, 'bad.service static   -\nup.service  disabled enabled\n'],
     ['cat bad', 0, '# /etc/systemd/system/bad.service\n[Service]\nType=oneshot\nExecStart=/bad\n'],
-  ])('%s: exit code %i and %j', async (line, code, out) => {
+  ])('runs "%s" with exit code %i and output %j', async (line, code, out) => {
     await using node = world();
     node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${install}`);
     node.unit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
@@ -143,7 +143,7 @@ describe('systemctl of a node', () => {
     expect(await node.run(line)).toEqual({ code, out, err: '' });
   });
 
-  it('status shows the unit, its files and the end of its log', async () => {
+  it('shows a unit, its files and the end of its log with status', async () => {
     await using node = world();
     node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${install}`);
     node.put('etc/systemd/system/up.service.d/10.conf', '[Service]\nNice=0\n');
@@ -168,7 +168,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   });
 
   it.each(['status', 'is-active *', 'start a', 'list-units', 'reset-failed'])(
-    '%s works where a unit was asked for by a name that is none',
+    'runs "%s" after an invalid unit name was requested',
     async (line) => {
       await using node = world();
       node.unit('a.service', '[Service]\nExecStart=/a\n');
@@ -190,7 +190,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
     );
   });
 
-  it('--now starts what is enabled, and stops what is disabled or masked', async () => {
+  it('starts a unit with enable --now, and stops it with disable --now', async () => {
     await using node = world();
     node.unit('up.service', `[Service]\nExecStart=/up\n${install}`);
     const link = '/etc/systemd/system/multi-user.target.wants/up.service';
@@ -209,7 +209,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
     [3_700_000, '1h 1min ago'],
     [90_000_000, '1 day 1h ago'],
     [200_000_000, '2 days ago'],
-  ])('tells %i ms as %s', (ms, text) => {
+  ])('formats %i ms as %s', (ms, text) => {
     expect(ago(ms)).toBe(text);
   });
 });
@@ -220,7 +220,7 @@ function localTime(time: string): string {
   return `${month} ${day} ${clock}`;
 }
 
-describe('journalctl of a node', () => {
+describe('journalctl on a node', () => {
   const line = (second: number, msg: string): string =>
     `{"time":"2026-01-02T03:04:0${second}.000Z","level":"info","msg":"${msg}","pkg":"units"}\n`;
 
@@ -249,7 +249,7 @@ describe('journalctl of a node', () => {
     });
   });
 
-  it("shows a line as it is that only looks like the supervisor's", async () => {
+  it('prints a line unchanged if it only resembles a supervisor line', async () => {
     await using node = world();
     const odd = '{"time":"2026-01-02T03:04:05.000Z","level":"info", oops,"pkg":"units"}';
     node.put('logs/a.service.log', `${odd}\n`);
@@ -257,7 +257,7 @@ describe('journalctl of a node', () => {
     expect(await node.run('journalctl -u a -o cat')).toEqual({ code: 0, out: `${odd}\n`, err: '' });
   });
 
-  it('finds the last lines of a long log, whole', async () => {
+  it('returns the complete last lines of a long log', async () => {
     await using node = world();
     const long = 'é'.repeat(40_000);
     node.put('logs/a.service.log', `${'x\n'.repeat(200_000)}${long}\n${long}\nend`);
@@ -265,7 +265,7 @@ describe('journalctl of a node', () => {
     expect((await node.run('journalctl -u a -n 3 -o cat')).out).toBe(`${long}\n${long}\nend\n`);
   });
 
-  it('follows logs, also of units that come later, line by line', async () => {
+  it('follows logs line by line, including those of units that appear later', async () => {
     await using node = world();
     node.put('logs/a.service.log', 'one\ntwo');
     const end = new AbortController();
@@ -284,7 +284,7 @@ describe('journalctl of a node', () => {
     expect(said.out).toBe('two, three\nnew\n');
   });
 
-  it('reads each byte of a long log once, in pieces, and none of a line again that grows', async () => {
+  it('reads a long log in chunks and each byte only once, even if a line grows', async () => {
     await using node = world();
     const text = `${'a line of a log\n'.repeat(100_000)}begun`;
     node.put('logs/a.service.log', text);

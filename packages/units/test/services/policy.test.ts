@@ -25,7 +25,7 @@ describe('Restart=', () => {
     ['on-abnormal', '---++'],
     ['on-abort', '---++'],
     ['on-watchdog', '-----'],
-  ])('%s restarts after these ends: %s', (policy, wanted) => {
+  ])('restarts with %s after these exits: %s', (policy, wanted) => {
     const one = service(`Restart=${policy}`);
     const exits = [
       { code: 0, signal: null },
@@ -49,18 +49,21 @@ describe('Restart=', () => {
     ['on-failure', 'SuccessExitStatus=3 SIGUSR1', 3, null, false],
     ['on-failure', 'SuccessExitStatus=3 SIGUSR1', null, 'SIGUSR1', false],
     ['on-success', 'SuccessExitStatus=3', 3, null, true],
-  ] as const)('%s with %s, after %s %s: %s', (policy, more, code, signal, wanted) => {
-    const one = service(`Restart=${policy}\n${more}`);
-    const exit = { code, signal };
+  ] as const)(
+    'decides on %s with %s after code %s and signal %s: restart is %s',
+    (policy, more, code, signal, wanted) => {
+      const one = service(`Restart=${policy}\n${more}`);
+      const exit = { code, signal };
 
-    const result = isCleanExit(exit, one) ? 'success' : resultOf(exit);
+      const result = isCleanExit(exit, one) ? 'success' : resultOf(exit);
 
-    expect(mayRestart(one, result, exit)).toBe(wanted);
-  });
+      expect(mayRestart(one, result, exit)).toBe(wanted);
+    },
+  );
 });
 
-describe('the start limit', () => {
-  it('lets five starts pass in ten seconds, and more when time has passed', () => {
+describe('StartLimit', () => {
+  it('allows five starts in ten seconds, and more once the window has moved', () => {
     const limit = new StartLimit();
     const one = service('');
 
@@ -71,7 +74,7 @@ describe('the start limit', () => {
     expect(limit.take(10_001, one)).toBe(false);
   });
 
-  it('is none with an interval of 0', () => {
+  it('is disabled by an interval of 0', () => {
     const limit = new StartLimit();
     const one = service('StartLimitInterval=0\nStartLimitBurst=1');
 
@@ -79,8 +82,8 @@ describe('the start limit', () => {
   });
 });
 
-describe('a service', () => {
-  it('has the defaults of systemd', () => {
+describe('readService', () => {
+  it("uses systemd's defaults", () => {
     expect(service('')).toMatchObject({
       type: 'simple',
       restart: 'no',
@@ -144,7 +147,7 @@ describe('a service', () => {
       'E_UNIT_FILE',
       'a.service: Restart=always is not allowed for Type=oneshot',
     ],
-  ])('refuses %j', (text, code, message) => {
+  ])('rejects %j', (text, code, message) => {
     expect(() => service(text)).toThrow(expect.objectContaining({ code, message }));
   });
 
@@ -162,7 +165,7 @@ describe('a service', () => {
     ['StartLimitBurst=few', 'StartLimitBurst=few is ignored: expected a number'],
     ['Type=easy', /^Type=easy is ignored: expected simple, exec/],
     ['Environment="A=1', /^Environment= is ignored: unbalanced "/],
-  ])('ignores %j as systemd does, and says so', (text, warning) => {
+  ])('ignores %j with a warning, as systemd does', (text, warning) => {
     const ignored: string[] = [];
     const file = parseUnitFile(`[Service]\nExecStart=/bin/a\n${text}\n`, '/a.service');
 
@@ -175,19 +178,19 @@ describe('a service', () => {
     );
   });
 
-  it('keeps what was set before a value that is not valid', () => {
+  it('keeps the earlier value if a later one is invalid', () => {
     expect(service('RestartSec=5\nRestartSec=soon').restartMs).toBe(5_000);
   });
 
-  it('may have only ExecStop= when it is a oneshot', () => {
+  it('accepts a oneshot service with only ExecStop=', () => {
     expect(service('Type=oneshot\nExecStart=\nExecStop=/bin/b').execStop).toHaveLength(1);
   });
 });
 
-describe('the order of units', () => {
+describe('orderUnits', () => {
   const order = (After: string[], Before: string[] = []) => ({ After, Before });
 
-  it('follows After= and Before=, and ignores names that are not there', () => {
+  it('follows After= and Before=, and ignores unknown names', () => {
     const { predecessors, dropped } = orderUnits(
       new Map([
         ['a', order(['b', 'nowhere'])],

@@ -13,7 +13,7 @@ function textOf(node: NodeRoot, path: string): string {
   return existsSync(place) ? readFileSync(place, 'utf8') : '';
 }
 
-it('gives its programs limits, priorities, folders, and files to read and write', async () => {
+it("applies limits, priorities, directories and I/O redirection to a service's programs", async () => {
   await using node = nodeRoot();
   node.put('etc/input', 'some input\n');
   const asks =
@@ -50,7 +50,7 @@ ExecStart=/bin/sh -c "${asks}"\n`,
   expect(existsSync(state)).toBe(true);
 });
 
-it('keeps all that a program prints, also where errors go to the same file', async () => {
+it('keeps all output when stdout and stderr go to the same file', async () => {
   await using node = nodeRoot();
   node.unit(
     'a.service',
@@ -64,7 +64,7 @@ ExecStart=/bin/sh -c "echo first; echo second >&2; echo third"\n`,
   expect(textOf(node, 'srv/out')).toBe('first\nsecond\nthird\n');
 });
 
-it('ends a daemon that made a session of its own, with what it started', async () => {
+it('stops a daemon that created its own session, along with its children', async () => {
   await using node = nodeRoot();
   node.unit(
     'a.service',
@@ -84,15 +84,21 @@ it('ends a daemon that made a session of its own, with what it started', async (
   expect(node.supervisor.pidOf('a.service')).toBeUndefined();
 });
 
-it.runIf(notifyProblem === undefined)('hears what a program sends to NOTIFY_SOCKET', async () => {
-  await using node = nodeRoot();
-  const say =
-    'use Socket; socket(my $$s, PF_UNIX, SOCK_DGRAM, 0); ' +
-    'send($$s, qq(READY=1\\nSTATUS=all is well), 0, pack_sockaddr_un($$ENV{NOTIFY_SOCKET})); sleep 600';
-  node.unit('a.service', `[Service]\nType=notify\nExecStart=/usr/bin/perl -e '${say}'\n`);
+it.runIf(notifyProblem === undefined)(
+  'receives the notifications that a program sends to NOTIFY_SOCKET',
+  async () => {
+    await using node = nodeRoot();
+    const say =
+      'use Socket; socket(my $$s, PF_UNIX, SOCK_DGRAM, 0); ' +
+      'send($$s, qq(READY=1\\nSTATUS=all is well), 0, pack_sockaddr_un($$ENV{NOTIFY_SOCKET})); sleep 600';
+    node.unit('a.service', `[Service]\nType=notify\nExecStart=/usr/bin/perl -e '${say}'\n`);
 
-  expect(await node.supervisor.start('a.service')).toBe('done');
-  expect(node.reasonOf('a.service')).toBe('all is well');
-  await node.supervisor.stop('a.service');
-  await until('the socket to go', () => readdirSync(join(node.path, 'run/systemd')).length === 0);
-});
+    expect(await node.supervisor.start('a.service')).toBe('done');
+    expect(node.reasonOf('a.service')).toBe('all is well');
+    await node.supervisor.stop('a.service');
+    await until(
+      'the socket to be removed',
+      () => readdirSync(join(node.path, 'run/systemd')).length === 0,
+    );
+  },
+);

@@ -16,7 +16,7 @@ function world(service: string) {
 }
 
 describe('Type=forking', () => {
-  it('has the process that is left for its main one', async () => {
+  it('takes the remaining process as the main one', async () => {
     await using node = world('Type=forking\nExecStart=/a\nExecReload=/reload $MAINPID');
     node.processes.forks('/a', '/daemon');
     node.processes.ends('/reload', {});
@@ -30,7 +30,7 @@ describe('Type=forking', () => {
     expect(node.processes.events.at(-1)).toBe('SIGTERM /daemon');
   });
 
-  it('waits for the PIDFile=, which says which one it is', async () => {
+  it('waits for the PIDFile= that names the main process', async () => {
     await using node = world('Type=forking\nPIDFile=%p.pid\nExecStart=/a');
     node.processes.forks('/a', '/one', '/two');
 
@@ -46,7 +46,7 @@ describe('Type=forking', () => {
     expect((await node.status())?.mainPid).toBe(main);
   });
 
-  it('fails where no PIDFile= comes, and ends what was started', async () => {
+  it('times out without a valid PIDFile=, and stops the started processes', async () => {
     await using node = world('Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a');
     node.processes.forks('/a', '/one');
     // A process outside the service must not be accepted.
@@ -59,7 +59,7 @@ describe('Type=forking', () => {
     expect(node.processes.events).toEqual(['start /a', 'start /one', 'SIGTERM /one']);
   });
 
-  it('fails soon where all has ended before the PIDFile= came', async () => {
+  it('fails early if all processes exit before the PIDFile= appears', async () => {
     await using node = world('Type=forking\nPIDFile=/run/a.pid\nExecStart=/a');
     node.processes.ends('/a', {});
 
@@ -71,7 +71,7 @@ describe('Type=forking', () => {
     await start;
   });
 
-  it('is up until all processes have ended, where none is known as the main one', async () => {
+  it('stays active until all processes exit if the main one is unknown', async () => {
     await using node = world('Type=forking\nExecStart=/a');
     node.processes.forks('/a', '/one', '/two');
     await node.supervisor.start('a.service');
@@ -86,7 +86,7 @@ describe('Type=forking', () => {
     expect(node.reasonOf('a.service')).toBe('exited with an unknown status');
   });
 
-  it('starts again when the main process has gone', async () => {
+  it('restarts when the main process exits', async () => {
     await using node = world('Type=forking\nRestart=on-failure\nExecStart=/a');
     node.processes.forks('/a', '/one');
     await node.supervisor.start('a.service');
@@ -98,7 +98,7 @@ describe('Type=forking', () => {
     expect(node.stateOf('a.service')).toBe('active');
   });
 
-  it('fails when its command does', async () => {
+  it('fails if the start command fails', async () => {
     await using node = world('Type=forking\nExecStart=/a');
     node.processes.ends('/a', { code: 2 });
 
@@ -107,8 +107,8 @@ describe('Type=forking', () => {
   });
 });
 
-describe('a service that says how it is', () => {
-  it('is up with READY=1, and has its STATUS= for a reason', async () => {
+describe('services that use sd_notify', () => {
+  it('becomes active on READY=1, and reports STATUS= as the reason', async () => {
     await using node = world('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
@@ -127,7 +127,7 @@ describe('a service that says how it is', () => {
   it.each([
     [{ code: 0 }, 'protocol'],
     [{ signal: 'SIGSEGV' }, 'core-dump'],
-  ] as const)('fails when it ends before with %j', async (exit, result) => {
+  ] as const)('fails if the process exits with %j before it is ready', async (exit, result) => {
     await using node = world('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
@@ -138,7 +138,7 @@ describe('a service that says how it is', () => {
     expect((await node.status())?.result).toBe(result);
   });
 
-  it('can name another MAINPID=', async () => {
+  it('switches to the main process named by MAINPID=', async () => {
     await using node = world('NotifyAccess=all\nExecStart=/a');
     await node.supervisor.start('a.service');
     node.processes.startBeside('/a', '/other');
@@ -151,7 +151,7 @@ describe('a service that says how it is', () => {
     expect(await node.status()).toMatchObject({ activeState: 'active', mainPid: main });
   });
 
-  it('is ended and restarted when WatchdogSec= passes without a word', async () => {
+  it('kills and restarts the service when WatchdogSec= passes without a keep-alive', async () => {
     await using node = world('WatchdogSec=5\nRestart=on-watchdog\nRestartSec=1\nExecStart=/a');
     await node.supervisor.start('a.service');
 
@@ -170,34 +170,40 @@ describe('a service that says how it is', () => {
   });
 });
 
-it.each(['exec', 'idle'])('Type=%s is up when its program runs', async (type) => {
-  await using node = world(`Type=${type}\nExecStart=/a`);
+it.each(['exec', 'idle'])(
+  'makes a Type=%s service active as soon as its program runs',
+  async (type) => {
+    await using node = world(`Type=${type}\nExecStart=/a`);
 
-  expect(await node.supervisor.start('a.service')).toBe('done');
-  expect(await node.status()).toMatchObject({ subState: 'running', mainPid: 1000 });
-});
+    expect(await node.supervisor.start('a.service')).toBe('done');
+    expect(await node.status()).toMatchObject({ subState: 'running', mainPid: 1000 });
+  },
+);
 
 describe('ExecCondition=', () => {
   it.each([
     [1, 'done', 'inactive', 'exec-condition'],
     [255, 'failed', 'failed', 'exit-code'],
-  ])('that exits with %i gives %s and %s', async (code, job, state, result) => {
-    await using node = world('Restart=always\nExecCondition=/ask\nExecStart=/a');
-    node.processes.ends('/ask', { code });
+  ])(
+    'maps exit code %i to the job result %s and the state %s',
+    async (code, job, state, result) => {
+      await using node = world('Restart=always\nExecCondition=/ask\nExecStart=/a');
+      node.processes.ends('/ask', { code });
 
-    expect(await node.supervisor.start('a.service')).toBe(job);
-    expect(node.processes.events).toEqual(['start /ask']);
-    expect((await node.status())?.result).toBe(result);
-    if (state === 'inactive') expect(node.stateOf('a.service')).toBe(state);
-  });
+      expect(await node.supervisor.start('a.service')).toBe(job);
+      expect(node.processes.events).toEqual(['start /ask']);
+      expect((await node.status())?.result).toBe(result);
+      if (state === 'inactive') expect(node.stateOf('a.service')).toBe(state);
+    },
+  );
 });
 
-describe('the end of a service', () => {
+describe('service termination', () => {
   it.each([
     ['', { code: 0 }, ['start /stop', 'start /after']],
     ['', { code: 1 }, ['start /after']],
     ['Type=oneshot\n', { code: 0 }, ['start /stop', 'start /after']],
-  ])('by itself, with %j and %j, runs %j', async (type, exit, events) => {
+  ])('with %j and a spontaneous exit %j, runs %j', async (type, exit, events) => {
     await using node = world(`${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`);
     for (const path of ['/stop', '/after']) node.processes.ends(path, {});
     const start = node.supervisor.start('a.service');
@@ -215,7 +221,7 @@ describe('the end of a service', () => {
     [{ signal: 'SIGKILL' }, 'signal killed KILL'],
     [{ signal: 'SIGABRT' }, 'core-dump dumped ABRT'],
     [undefined, 'success killed TERM'],
-  ] as const)('with %j is told to ExecStopPost=', async (exit, told) => {
+  ] as const)('passes the exit status %j to ExecStopPost=', async (exit, told) => {
     await using node = world('ExecStart=/a\nExecStopPost=/after');
     node.processes.ends('/after', {});
     await node.supervisor.start('a.service');
@@ -228,7 +234,7 @@ describe('the end of a service', () => {
     expect([SERVICE_RESULT, EXIT_CODE, EXIT_STATUS].join(' ')).toBe(told);
   });
 
-  it('of a oneshot by any signal is a failure, and RestartPreventExitStatus= counts', async () => {
+  it('fails a oneshot that is killed by SIGTERM, and honors RestartPreventExitStatus=', async () => {
     await using node = world(
       'Type=oneshot\nRestart=on-failure\nRestartPreventExitStatus=SIGTERM\nExecStart=/a',
     );
@@ -241,7 +247,7 @@ describe('the end of a service', () => {
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
-  it('comes with RuntimeMaxSec=, as a failure', async () => {
+  it('kills and fails the service after RuntimeMaxSec=', async () => {
     await using node = world('RuntimeMaxSec=1h\nExecStart=/a');
     await node.supervisor.start('a.service');
 
@@ -252,7 +258,7 @@ describe('the end of a service', () => {
     expect(node.reasonOf('a.service')).toBe('ran for 3600000 ms and was killed');
   });
 
-  it('is asked for with SendSIGHUP= and forced with FinalKillSignal=', async () => {
+  it('sends SIGHUP with SendSIGHUP=, and FinalKillSignal= after the timeout', async () => {
     await using node = world(
       'SendSIGHUP=yes\nFinalKillSignal=QUIT\nTimeoutStopSec=2\nExecStart=/a',
     );
@@ -268,7 +274,7 @@ describe('the end of a service', () => {
     expect(events.slice(0, 4)).toEqual(['start /a', 'SIGTERM /a', 'SIGHUP /a', 'SIGQUIT /a']);
   });
 
-  it('reaches what has left the group of the service', async () => {
+  it("signals processes that have left the service's group", async () => {
     await using node = world('ExecStart=/a\nExecStartPost=/b');
     node.processes.forks('/b', '/stray');
     await node.supervisor.start('a.service');

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeRoot, serviceNode, settled } from '../node-root.js';
 
-it('a service starts once its EnvironmentFile= has come', async () => {
+it('restarts a service until its EnvironmentFile= exists', async () => {
   const lines = 'ExecStart=/a\nEnvironmentFile=/run/late\nRestart=always\nRestartSec=2';
   await using node = serviceNode(lines);
   await node.supervisor.start('a.service');
@@ -19,7 +19,7 @@ it('a service starts once its EnvironmentFile= has come', async () => {
   expect(node.processes.environmentOf('/a')['A']).toBe('1');
 });
 
-describe('a start ends early for', () => {
+describe('failures before the program runs', () => {
   it.each([
     ['ExecStart=/a\nEnvironmentFile=/none', 'resources', '+++--'],
     ['ExecStart=/a\nWorkingDirectory=/none', 'exit-code', '++---'],
@@ -30,7 +30,7 @@ describe('a start ends early for', () => {
     ['ExecStart=/a\nWorkingDirectory=/none\nRestartForceExitStatus=200', 'exit-code', '+++++'],
     // A restart cannot fix an unknown specifier.
     ['ExecStart=/a %z', 'resources', '-----'],
-  ])('%j, with the result %s', async (lines, result, wanted) => {
+  ])('fails %j with the result %s and applies Restart=', async (lines, result, wanted) => {
     const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];
     const marks = policies.map(async (policy) => {
       await using node = serviceNode(`${lines}\nRestart=${policy}`);
@@ -44,7 +44,7 @@ describe('a start ends early for', () => {
     expect((await Promise.all(marks)).join('')).toBe(wanted);
   });
 
-  it('no command that may fail', async () => {
+  it('continues if the failing command is allowed to fail', async () => {
     await using node = serviceNode('ExecStartPre=-/missing\nExecStart=/a');
 
     expect(await node.supervisor.start('a.service')).toBe('done');
@@ -52,7 +52,7 @@ describe('a start ends early for', () => {
   });
 });
 
-it('the log names the code of systemd for a file that a program should read', async () => {
+it("logs systemd's exit code if the StandardInput= file cannot be opened", async () => {
   await using node = nodeRoot();
   node.unit('a.service', '[Service]\nExecStart=/bin/true\nStandardInput=file:/none\n');
 

@@ -13,7 +13,7 @@ function world(service: string) {
   return Object.assign(node, { said, words: () => said().map(({ msg }) => msg) });
 }
 
-it('a oneshot that prints nothing has started and finished, at a time', async () => {
+it('logs the start and finish of a silent oneshot, with a timestamp', async () => {
   await using node = world('Type=oneshot\nExecStart=/a');
   node.processes.ends('/a', {});
 
@@ -27,17 +27,17 @@ it('a oneshot that prints nothing has started and finished, at a time', async ()
 });
 
 it.each([
-  ['a code', { code: 1 }, 'Main', 'code=exited, status=1/FAILURE'],
-  ['a code without a name', { code: 99 }, 'Main', 'code=exited, status=99/n/a'],
+  ['an exit code', { code: 1 }, 'Main', 'code=exited, status=1/FAILURE'],
+  ['an unnamed exit code', { code: 99 }, 'Main', 'code=exited, status=99/n/a'],
   ['a signal', { signal: 'SIGKILL' }, 'Main', 'code=killed, status=9/KILL'],
   ['a crash', { signal: 'SIGSEGV' }, 'Main', 'code=dumped, status=11/SEGV'],
   [
-    'a code before its main program',
+    'an exit code of ExecStartPre=',
     { code: 2 },
     'Control',
     'code=exited, status=2/INVALIDARGUMENT',
   ],
-] as const)('a oneshot that ends by %s says so', async (_how, exit, kind, words) => {
+] as const)("logs a oneshot's failure by %s", async (_how, exit, kind, words) => {
   const option = kind === 'Main' ? '' : 'ExecStartPre=/a\n';
   await using node = world(`Type=oneshot\n${option}ExecStart=/a`);
   node.processes.ends('/a', exit);
@@ -51,7 +51,7 @@ it.each([
   expect(node.said()[1]).toMatchObject({ level: 'warn' });
 });
 
-it('a service that runs on has started, and ended by itself or was stopped', async () => {
+it('logs the start, spontaneous exit and stop of a long-running service', async () => {
   await using node = world('ExecStart=/a');
 
   await node.supervisor.start('a.service');
@@ -68,7 +68,7 @@ it('a service that runs on has started, and ended by itself or was stopped', asy
   ]);
 });
 
-it('a service that could not begin, or not in time, has the result and the reason', async () => {
+it('logs the result and reason when a service cannot start or times out', async () => {
   await using none = world('ExecStart=/missing/program');
   await using late = world('Type=notify\nTimeoutStartSec=1\nExecStart=/own/server');
 
@@ -89,7 +89,7 @@ it('a service that could not begin, or not in time, has the result and the reaso
   ]);
 });
 
-it('begins a line of its own behind a program that ended in the middle of one', async () => {
+it("starts a new line after a program's unterminated output", async () => {
   await using node = nodeRoot();
   node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/usr/bin/printf half\n');
 

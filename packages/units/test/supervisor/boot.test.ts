@@ -32,8 +32,8 @@ function starts(...names: string[]): UnitCommand[] {
   return names.map((name) => ({ command: 'start', unit: `${name}.service` }));
 }
 
-describe('the commands of a cloud-config', () => {
-  it('are carried out one after another, also when one fails or a target wants them', async () => {
+describe('cloud-config commands at boot', () => {
+  it('runs them one after another, even if one fails or a target wants the unit', async () => {
     await using node = world({ a: '', b: '', c: '' });
     await node.supervisor.enable('c.service', { runtime: false });
 
@@ -61,7 +61,7 @@ describe('the commands of a cloud-config', () => {
     ]);
   });
 
-  it('wait for the store where After= says so, wherever the list has it', async () => {
+  it('waits for etcd if After= says so, regardless of its position in the list', async () => {
     await using node = world({ a: 'After=etcd2.service', b: '' });
 
     const booted = boot(node, starts('a', 'b', 'etcd2'));
@@ -81,7 +81,7 @@ describe('the commands of a cloud-config', () => {
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
-  it('start what a script of an earlier one asks for at once', async () => {
+  it("starts a queued unit immediately if an earlier unit's script requests it", async () => {
     await using node = world({ a: '', b: '' });
 
     const booted = boot(node, starts('etcd2', 'a', 'b'));
@@ -97,7 +97,7 @@ describe('the commands of a cloud-config', () => {
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
-  it('that stop a unit keep it down, and one named twice starts once', async () => {
+  it('keeps a stopped unit down, and starts a unit that is named twice only once', async () => {
     await using node = world({ a: '', b: '' });
     await node.supervisor.enable('a.service', { runtime: false });
     for (const path of ['/a', '/b']) node.processes.ends(path, {});
@@ -117,8 +117,8 @@ describe('the commands of a cloud-config', () => {
 
 describe('a boot without options', () => {
   it.each([
-    ['starts the store where a cloud-config configures it', '20-cloudinit.conf', ['/own/server']],
-    ['leaves it alone elsewhere', '10-other.conf', []],
+    ['starts etcd if a cloud-config configures it', '20-cloudinit.conf', ['/own/server']],
+    ['does not start etcd otherwise', '10-other.conf', []],
   ])('%s', async (_, dropIn, started) => {
     await using node = world({});
     node.unit(`${store}.d/${dropIn}`, '[Service]\n');
@@ -132,7 +132,7 @@ describe('a boot without options', () => {
   });
 });
 
-it('a boot starts locksmithd where a cloud-config configures it, unless that turns it off', async () => {
+it('starts locksmithd at boot if a cloud-config configures it and does not stop it', async () => {
   await using node = world({ locksmithd: '' });
   node.unit('locksmithd.service.d/20-cloudinit.conf', '[Service]\n');
   node.processes.ends('/locksmithd', {});
@@ -144,8 +144,8 @@ it('a boot starts locksmithd where a cloud-config configures it, unless that tur
   expect(node.processes.events).toEqual(['start /locksmithd']);
 });
 
-describe('a job that does not end', () => {
-  it('holds up neither the store behind it nor the boot', async () => {
+describe('a hanging job', () => {
+  it('stops delaying etcd and the boot after a timeout', async () => {
     await using node = world({ hangs: '', later: '' });
 
     const booted = boot(node, starts('hangs', 'etcd2', 'later'));
@@ -166,7 +166,7 @@ describe('a job that does not end', () => {
     );
   });
 
-  it('ends with the node, and nothing behind it starts', async () => {
+  it('is canceled along with the jobs after it when the node is killed', async () => {
     await using node = world({ hangs: '', later: 'After=hangs.service' });
 
     const booted = boot(node, starts('etcd2', 'hangs', 'later'));
@@ -180,7 +180,7 @@ describe('a job that does not end', () => {
     expect(node.supervisor.units().map(({ state }) => state)).toEqual(['inactive', 'inactive']);
   });
 
-  it('is canceled by a stop, which lets the others go on', async () => {
+  it('is canceled by a stop, which unblocks the jobs after it', async () => {
     await using node = world({ hangs: '', later: 'After=hangs.service' });
 
     const first = node.supervisor.start('hangs.service');
@@ -193,8 +193,8 @@ describe('a job that does not end', () => {
   });
 });
 
-describe('a unit in the queue', () => {
-  it('waits for those that other starts have queued, in both directions', async () => {
+describe('the job queue', () => {
+  it('orders jobs from separate starts by both After= and Before=', async () => {
     await using node = world({ a: '', b: 'After=a.service', c: 'Before=b.service' });
 
     const jobs = ['a', 'c', 'b'].map((name) => node.supervisor.start(`${name}.service`));
@@ -209,7 +209,7 @@ describe('a unit in the queue', () => {
     expect(node.processes.events.at(-1)).toBe('start /b');
   });
 
-  it('is checked when its turn comes: what ran before may have made its file', async () => {
+  it('checks a condition only when the job runs, after earlier units may have created its file', async () => {
     await using node = world({ a: '', b: 'After=a.service\nConditionPathExists=/made' });
 
     const jobs = ['a', 'b'].map((name) => node.supervisor.start(`${name}.service`));
@@ -222,7 +222,7 @@ describe('a unit in the queue', () => {
     expect(await Promise.all(jobs)).toEqual(['done', 'done']);
   });
 
-  it('names others by specifiers', async () => {
+  it('expands specifiers in dependency names', async () => {
     await using node = world({});
     node.unit('web@.service', '[Service]\nExecStart=/web\n');
     node.unit(
@@ -242,7 +242,7 @@ describe('a unit in the queue', () => {
   });
 });
 
-it('forgets units of the last boot whose files are gone', async () => {
+it('forgets units of the previous boot whose files are gone', async () => {
   await using node = world({ kept: '' });
   for (const name of ['gone', 'kept']) node.processes.ends(`/${name}`, {});
   node.put('run/fleet/units/gone.service', '[Service]\nType=oneshot\nExecStart=/gone\n');

@@ -11,8 +11,8 @@ function world(units: Readonly<Record<string, string>>): FakeNode {
   return node;
 }
 
-describe('a start pulls in', () => {
-  it('what is required and wanted, each after what comes before it', async () => {
+describe('starting a unit', () => {
+  it('starts its required and wanted units in order', async () => {
     await using node = world({
       a: 'Requires=b.service\nWants=c.service none.service\nAfter=b.service',
       b: 'After=c.service',
@@ -30,7 +30,7 @@ describe('a start pulls in', () => {
     ).toEqual(['a.service', 'b.service', 'c.service']);
   });
 
-  it('nothing for a target, which is always there', async () => {
+  it('treats a required target without a file as active', async () => {
     await using node = world({ a: 'Requires=network-online.target\nAfter=network-online.target' });
 
     expect(await node.supervisor.start('a.service')).toBe('done');
@@ -45,7 +45,7 @@ describe('a start pulls in', () => {
       'it needs bad.service, which did not start (failed)',
     ],
     ['Requires=broken.service', 'dependency', 'it needs broken.service, which failed: '],
-  ])('and fails with what it needs: %j', async (text, result, reason) => {
+  ])('fails if a required unit is missing or fails: %j', async (text, result, reason) => {
     await using node = world({ a: text });
     node.unit('bad.service', '[Service]\nExecStartPre=/fails\nExecStart=/x\n');
     node.unit('broken.service', '[Service]\nExecStart=x\n');
@@ -57,7 +57,7 @@ describe('a start pulls in', () => {
     expect(node.processes.events).not.toContain('start /a');
   });
 
-  it('and breaks a cycle of order with a warning', async () => {
+  it('breaks an ordering cycle with a warning', async () => {
     await using node = world({
       a: 'Wants=b.service\nAfter=b.service',
       b: 'After=a.service',
@@ -71,18 +71,21 @@ describe('a start pulls in', () => {
   });
 });
 
-describe('a stop takes along', () => {
-  it.each(['Requires', 'BindsTo', 'PartOf'])('the units with %s=, first', async (option) => {
-    await using node = world({ a: '', b: `${option}=a.service`, c: '' });
-    for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
+describe('stopping units', () => {
+  it.each(['Requires', 'BindsTo', 'PartOf'])(
+    'first stops the units that name the stopped one in %s=',
+    async (option) => {
+      await using node = world({ a: '', b: `${option}=a.service`, c: '' });
+      for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
-    await node.supervisor.stop('a.service');
+      await node.supervisor.stop('a.service');
 
-    expect(node.processes.events.slice(3)).toEqual(['SIGTERM /b', 'SIGTERM /a']);
-    expect(node.stateOf('c.service')).toBe('active');
-  });
+      expect(node.processes.events.slice(3)).toEqual(['SIGTERM /b', 'SIGTERM /a']);
+      expect(node.stateOf('c.service')).toBe('active');
+    },
+  );
 
-  it('units that need each other, once', async () => {
+  it('stops units that depend on each other without looping', async () => {
     await using node = world({ a: 'BindsTo=b.service', b: 'BindsTo=a.service' });
     await node.supervisor.start('a.service');
 
@@ -94,7 +97,7 @@ describe('a stop takes along', () => {
     ]);
   });
 
-  it('with BindsTo= also when the other ends by itself', async () => {
+  it('stops BindsTo= units when their dependency exits by itself', async () => {
     await using node = world({ a: '', b: 'BindsTo=a.service', c: 'Requires=a.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
@@ -108,7 +111,7 @@ describe('a stop takes along', () => {
     ]);
   });
 
-  it('and a restart brings them up again', async () => {
+  it('restarts the dependent units along with a restarted unit', async () => {
     await using node = world({
       a: '',
       b: 'PartOf=a.service\nAfter=a.service',
@@ -129,7 +132,7 @@ describe('a stop takes along', () => {
     ]);
   });
 
-  it('all, in the reverse of their order', async () => {
+  it('stops all units in reverse order with stopAll', async () => {
     await using node = world({ a: '', b: 'After=a.service', c: 'After=b.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
@@ -138,7 +141,7 @@ describe('a stop takes along', () => {
     expect(node.processes.events.slice(3)).toEqual(['SIGTERM /c', 'SIGTERM /b', 'SIGTERM /a']);
   });
 
-  it('all, and nothing starts before they are down', async () => {
+  it('cancels starts while stopAll is in progress', async () => {
     await using node = world({ a: 'OnFailure=b.service', b: '' });
     await node.supervisor.start('a.service');
 
@@ -155,11 +158,11 @@ describe('a stop takes along', () => {
   });
 });
 
-describe('units that', () => {
+describe('conflicts and automatic starts', () => {
   it.each([
     ['Conflicts=b.service', ''],
     ['', 'Conflicts=a.service'],
-  ])('conflict (%j, %j) do not run together', async (a, b) => {
+  ])('stops a conflicting unit before the start (%j, %j)', async (a, b) => {
     await using node = world({ a, b });
     await node.supervisor.start('b.service');
 
@@ -168,7 +171,7 @@ describe('units that', () => {
     expect(node.processes.events).toEqual(['start /b', 'SIGTERM /b', 'start /a']);
   });
 
-  it('are named in OnFailure= start when the other has failed', async () => {
+  it('starts the OnFailure= unit when a unit fails', async () => {
     await using node = world({ a: 'OnFailure=b.service', b: '' });
     await node.supervisor.start('a.service');
 
@@ -178,7 +181,7 @@ describe('units that', () => {
     expect(node.processes.events).toEqual(['start /a', 'start /b']);
   });
 
-  it('are wanted by multi-user.target or by the caller start at boot', async () => {
+  it('boots the units wanted by multi-user.target or by the caller', async () => {
     await using node = world({ a: '', b: '', c: '' });
     node.unit('a.service.d/x.conf', '[Install]\nWantedBy=multi-user.target\n');
     await node.supervisor.enable('a.service', { runtime: true });
@@ -189,7 +192,7 @@ describe('units that', () => {
   });
 });
 
-describe('a command of systemctl', () => {
+describe('systemctl commands', () => {
   it.each([
     ['start', ['start /a'], 'done'],
     ['stop', [], 'done'],
@@ -199,7 +202,7 @@ describe('a command of systemctl', () => {
     ['reload-or-restart', ['start /a'], 'done'],
     ['reload-or-try-restart', [], 'done'],
     ['jump', [], 'skipped'],
-  ])('%s on a unit that is down', async (command, events, result) => {
+  ])('handles %s on an inactive unit', async (command, events, result) => {
     await using node = world({ a: '' });
 
     expect(await node.supervisor.command(command, 'a.service')).toBe(result);
@@ -214,7 +217,7 @@ describe('a command of systemctl', () => {
     ['reload', ['start /reload']],
     ['reload-or-restart', ['start /reload']],
     ['reload-or-try-restart', ['start /reload']],
-  ])('%s on a unit that is up', async (command, events) => {
+  ])('handles %s on an active unit', async (command, events) => {
     await using node = world({ a: '' });
     node.unit('a.service.d/1.conf', '[Service]\nExecReload=/reload\n');
     node.processes.ends('/reload', {});

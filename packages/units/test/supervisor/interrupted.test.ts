@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { serviceNode } from '../node-root.js';
 
-describe('a stop', () => {
-  it('also ends what is started while it goes on, with KillSignal=', async () => {
+describe('stopping a service', () => {
+  it('sends KillSignal= to processes that appear during the stop', async () => {
     await using node = serviceNode('ExecStart=/a');
     node.processes.ignoresTerm('/a');
     await node.supervisor.start('a.service');
@@ -35,7 +35,7 @@ describe('a stop', () => {
     },
   );
 
-  it('is no time for the watchdog', async () => {
+  it('does not trigger the watchdog', async () => {
     await using node = serviceNode('WatchdogSec=1\nTimeoutStopSec=5\nExecStart=/a');
     node.processes.ignoresTerm('/a');
     await node.supervisor.start('a.service');
@@ -48,7 +48,7 @@ describe('a stop', () => {
     expect(node.clock.pendingTimers).toBe(0);
   });
 
-  it('during a start closes the socket that is being opened, and runs ExecStopPost=', async () => {
+  it('closes a notify socket that is still being opened, and runs ExecStopPost=', async () => {
     await using node = serviceNode('Type=notify\nExecStart=/a\nExecStopPost=/after');
     node.processes.ends('/after', {});
     const { clock, processes } = node;
@@ -69,12 +69,12 @@ describe('a stop', () => {
   });
 });
 
-describe('after a kill nothing is started', () => {
+describe('killAll', () => {
   it.each([
     ['ExecStop=/one\nExecStop=/two', 'stop'],
     ['ExecStopPost=/one', 'stop'],
     ['ExecStopPost=/one', 'end'],
-  ])('with %j during a %s', async (lines, what) => {
+  ])("starts no further command of %j after the service's %s", async (lines, what) => {
     await using node = serviceNode(`ExecStart=/a\n${lines}`);
     node.processes.ignoresTerm('/a');
     node.processes.ignoresTerm('/child');
@@ -93,7 +93,7 @@ describe('after a kill nothing is started', () => {
   });
 });
 
-it('a start that takes too long ends with KillSignal=, and no other command begins', async () => {
+it('sends KillSignal= when a start times out, and runs no further command', async () => {
   await using node = serviceNode('TimeoutStartSec=5\nExecStartPre=/slow\nExecStart=/a');
   node.processes.ignoresTerm('/slow');
   const start = node.supervisor.start('a.service');
@@ -106,7 +106,7 @@ it('a start that takes too long ends with KillSignal=, and no other command begi
   expect(node.processes.events).toEqual(['start /slow', 'SIGTERM /slow']);
 });
 
-it('a pause reaches what has left the group of the service', async () => {
+it("pauses processes that have left the service's group", async () => {
   await using node = serviceNode('ExecStart=/a');
   await node.supervisor.start('a.service');
   node.processes.startBeside('/a', '/stray');
@@ -119,7 +119,7 @@ it('a pause reaches what has left the group of the service', async () => {
 it.each([
   ['WatchdogSec=1', { code: 0 }, 'active running'],
   ['Restart=always\nRestartSec=1', { code: 1 }, 'activating auto-restart'],
-])('on a paused node %j lets no time pass', async (lines, exit, state) => {
+])('suspends the timer of %j while the node is paused', async (lines, exit, state) => {
   await using node = serviceNode(`ExecStart=/a\n${lines}`);
   node.processes.ignoresTerm('/a');
   await node.supervisor.start('a.service');
@@ -139,7 +139,7 @@ it.each([
   expect(after).toEqual([exit.code > 0 ? 'start /a' : 'SIGABRT /a']);
 });
 
-it('a reload that takes longer than TimeoutStartSec= has failed, and the service goes on', async () => {
+it('fails a reload that exceeds TimeoutStartSec=, and keeps the service running', async () => {
   await using node = serviceNode('ExecStart=/a\nExecReload=/hangs\nTimeoutStartSec=5');
   await node.supervisor.start('a.service');
 
@@ -151,7 +151,7 @@ it('a reload that takes longer than TimeoutStartSec= has failed, and the service
   expect(node.stateOf('a.service')).toBe('active');
 });
 
-it('the log tells how a command of a stop failed', async () => {
+it('logs how a stop command failed', async () => {
   await using node = serviceNode('ExecStart=/a\nExecStop=/stop\nExecStopPost=/missing');
   node.processes.ends('/stop', { code: 3 });
   await node.supervisor.start('a.service');

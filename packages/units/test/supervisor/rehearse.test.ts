@@ -25,7 +25,7 @@ const units: Readonly<Record<string, string>> = {
   'circle-b.service': `[Unit]\nRequires=circle-a.service\nAfter=circle-a.service\n${main}`,
 };
 
-it('for every way in which a unit can start, be skipped or fail', async () => {
+it('predicts every way in which a unit starts, is skipped or fails', async () => {
   await using node = fakeNode(units);
   const commands = [...Object.keys(units), 'masked.service', 'absent.service'].map((unit) => ({
     command: 'start',

@@ -15,7 +15,7 @@ function world(units: Readonly<Record<string, string>>) {
   return Object.assign(node, { startAll });
 }
 
-it('Requisite= fails a start where the other is not up, and does not start it', async () => {
+it('fails a start if the Requisite= unit is inactive, without starting that unit', async () => {
   await using node = world({ b: '', a: 'Requisite=b.service' });
 
   expect(await node.supervisor.start('a.service')).toBe('dependency');
@@ -24,13 +24,13 @@ it('Requisite= fails a start where the other is not up, and does not start it', 
   expect(await node.supervisor.start('a.service')).toBe('done');
 });
 
-describe('a stop reaches', () => {
+describe('stop propagation', () => {
   it.each([
     ['Requisite=a.service', ''],
     ['StopPropagatedFrom=a.service', ''],
     ['BindTo=a.service', ''],
     ['', 'PropagatesStopTo=b.service'],
-  ])('the unit with %j, or that the other names with %j', async (b, a) => {
+  ])('stops b with a, given %j in b and %j in a', async (b, a) => {
     await using node = world({ a, b });
     await node.startAll();
 
@@ -39,7 +39,7 @@ describe('a stop reaches', () => {
     expect(node.processes.events.slice(2)).toEqual(['SIGTERM /b', 'SIGTERM /a']);
   });
 
-  it('a unit with StopWhenUnneeded= when the last one that needs it is gone', async () => {
+  it('stops a StopWhenUnneeded= unit once the last unit that needs it has stopped', async () => {
     await using node = world({
       a: 'StopWhenUnneeded=yes',
       b: 'Wants=a.service',
@@ -60,7 +60,7 @@ describe('a stop reaches', () => {
 it.each([
   ['PropagatesReloadTo=b.service', ''],
   ['', 'ReloadPropagatedFrom=a.service'],
-])('a reload goes on to the other with %j and %j', async (a, b) => {
+])('propagates a reload from a to b, given %j in a and %j in b', async (a, b) => {
   await using node = world({ a, b });
   await node.startAll();
 
@@ -68,7 +68,7 @@ it.each([
   expect(node.processes.events.slice(2)).toEqual(['start /reload-a', 'start /reload-b']);
 });
 
-it('OnSuccess= starts another unit after an end without a failure', async () => {
+it('starts the OnSuccess= unit after a clean exit', async () => {
   await using node = world({ a: 'OnSuccess=b.service\nOnFailure=c.service', b: '', c: '' });
   await node.supervisor.start('a.service');
 
@@ -78,7 +78,7 @@ it('OnSuccess= starts another unit after an end without a failure', async () => 
   expect(node.processes.events).toEqual(['start /a', 'start /b']);
 });
 
-it('RefuseManualStart= and RefuseManualStop= leave a unit to those that need it', async () => {
+it('allows only dependencies to start or stop a unit with RefuseManualStart= and RefuseManualStop=', async () => {
   await using node = world({
     a: 'RefuseManualStart=yes\nRefuseManualStop=yes',
     b: 'Requires=a.service\nAfter=a.service',
@@ -93,7 +93,7 @@ it('RefuseManualStart= and RefuseManualStop= leave a unit to those that need it'
   expect(node.stateOf('a.service')).toBe('active');
 });
 
-it('a name of Alias= means the same unit, whoever says it', async () => {
+it('resolves an Alias= name in commands, dependencies and status queries', async () => {
   await using node = world({ a: '', b: 'Requires=other.service\nAfter=other.service' });
   node.unit('a.service.d/1.conf', '[Install]\nAlias=other.service\n');
   await node.supervisor.enable('a.service', { runtime: false });

@@ -5,14 +5,14 @@ import { managerRules } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 import { fakeNode, nodeRoot, serviceNode } from '../node-root.js';
 
-describe('the supervisor', () => {
+describe("the supervisor's unit manager", () => {
   it.each(managerRules)('$name', async ({ check }) => {
     await using node = nodeRoot();
 
     await check(node.supervisor.manager);
   });
 
-  it('tells the states of all units where one of them has a name that is none', async () => {
+  it('lists all units even if some have an invalid name', async () => {
     await using node = serviceNode('ExecStart=/a');
     node.put('etc/systemd/system/multi-user.target.wants/README', '');
     const { manager } = node.supervisor;
@@ -30,7 +30,7 @@ describe('the supervisor', () => {
     await expect(manager.states(['web'])).rejects.toThrow('"web" is not a valid unit name');
   });
 
-  it("tells each part of a service's life in systemd's words", async () => {
+  it("reports every phase of a service's lifecycle with systemd's state names", async () => {
     await using node = fakeNode();
     const told: string[] = [];
     node.unit(
@@ -78,7 +78,7 @@ describe('the supervisor', () => {
     ]);
   });
 
-  it('says how a unit ended, since when, and why', async () => {
+  it("reports a failed unit's result, time and reason until reset-failed", async () => {
     await using node = fakeNode();
     node.unit('a.service', '[Unit]\nDescription=Unit %n\n[Service]\nExecStart=/main\n');
     await node.supervisor.start('a.service');
@@ -120,7 +120,7 @@ describe('the supervisor', () => {
       'bad-setting',
       /--runtime docker/,
     ],
-  ])('refuses to start %s %j, which is %s', async (name, text, loadState, message) => {
+  ])('rejects a start of %s %j, whose load state is %s', async (name, text, loadState, message) => {
     await using node = fakeNode();
     if (text !== undefined) node.unit(name, text);
     const { manager } = node.supervisor;
@@ -133,7 +133,7 @@ describe('the supervisor', () => {
     expect(await manager.states([name])).toMatchObject([{ loadState, activeState: 'inactive' }]);
   });
 
-  it('starts a unit whose condition does not hold as systemd does: nothing happens', async () => {
+  it('leaves a unit with an unmet condition inactive without an error, as systemd does', async () => {
     await using node = fakeNode();
     node.unit('a.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/a\n');
     const { manager } = node.supervisor;
@@ -146,7 +146,7 @@ describe('the supervisor', () => {
     expect(target).toMatchObject({ loadState: 'loaded', activeState: 'active' });
   });
 
-  it('leaves no file and no link of a unit that it unloads or cannot read', async () => {
+  it('leaves no file or link behind after an unload or a failed load', async () => {
     await using node = fakeNode();
     const { manager } = node.supervisor;
     const text =

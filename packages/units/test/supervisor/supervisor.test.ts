@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { fakeNode, serviceNode, settled } from '../node-root.js';
 
-describe('the start of a service', () => {
+describe('starting a service', () => {
   it('runs ExecStartPre, ExecStart and ExecStartPost in order', async () => {
     await using node = serviceNode(
       'ExecStartPre=/pre 1\nExecStartPre=-/bad\nExecStart=/main %p ${V}\nExecStartPost=/post $MAINPID\nEnvironment=V=v',
@@ -23,7 +23,7 @@ describe('the start of a service', () => {
     expect(node.changes).toEqual(['a.service activating', 'a.service active']);
   });
 
-  it('ends when ExecStartPre fails: nothing else runs but ExecStopPost', async () => {
+  it('runs only ExecStopPost after ExecStartPre fails', async () => {
     await using node = serviceNode('ExecStartPre=/pre\nExecStart=/main\nExecStopPost=/after');
     node.processes.ends('/pre', { code: 3 });
     node.processes.ends('/after', {});
@@ -37,7 +37,7 @@ describe('the start of a service', () => {
     expect(node.reasonOf('a.service')).toBe('/pre exited with 3');
   });
 
-  it('is cut off after TimeoutStartSec, also in ExecStartPre', async () => {
+  it('times out after TimeoutStartSec, even in ExecStartPre', async () => {
     await using node = serviceNode('ExecStartPre=/hangs\nExecStart=/main\nTimeoutStartSec=7');
 
     const start = node.supervisor.start('a.service');
@@ -51,7 +51,7 @@ describe('the start of a service', () => {
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
-  it('of an own server waits for READY=1', async () => {
+  it("waits for READY=1 from one of Corral's servers", async () => {
     await using node = serviceNode('Type=notify\nExecStart=/own/server');
 
     const start = node.supervisor.start('a.service');
@@ -64,7 +64,7 @@ describe('the start of a service', () => {
     expect(node.processes.environmentOf('/own/server')['CORRAL_HELD_PIPE']).toBe('3');
   });
 
-  it('asked for twice at once is one start', async () => {
+  it('merges two concurrent starts into one', async () => {
     await using node = serviceNode('ExecStart=/main');
 
     const results = await Promise.all([1, 2].map(() => node.supervisor.start('a.service')));
@@ -73,7 +73,7 @@ describe('the start of a service', () => {
     expect(node.processes.events).toEqual(['start /main']);
   });
 
-  it('of a oneshot runs all commands, and stays active only when told to', async () => {
+  it('runs all commands of a oneshot, which stays active only with RemainAfterExit=', async () => {
     await using node = serviceNode('Type=oneshot\nExecStart=/one ; /two\nExecStart=/three');
     node.unit(
       'b.service',
@@ -121,7 +121,7 @@ describe('the start of a service', () => {
       '[service]\nExecStart=/a\n',
       'nothing to start. /etc/systemd/system/a.service:2: [service] and all its options are ignored: it should be [Service]',
     ],
-  ])('fails with its reason: %j', async (text, reason) => {
+  ])('fails with the reason: %j', async (text, reason) => {
     await using node = fakeNode({ 'a.service': text });
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -130,8 +130,8 @@ describe('the start of a service', () => {
   });
 });
 
-describe('the end of a service', () => {
-  it('by itself follows Restart= after RestartSec', async () => {
+describe('a service that exits', () => {
+  it('restarts after RestartSec according to Restart=', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=on-failure\nRestartSec=2');
     await node.supervisor.start('a.service');
 
@@ -148,7 +148,7 @@ describe('the end of a service', () => {
     expect([node.stateOf('a.service'), node.detailOf('a.service')]).toEqual(['active', undefined]);
   });
 
-  it('again and again hits the start limit, which a start by hand does not lift', async () => {
+  it('hits the start limit after repeated exits, which also blocks a manual start', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
     node.processes.ends('/main', { code: 3 });
 
@@ -165,7 +165,7 @@ describe('the end of a service', () => {
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
-  it('a start limit that was hit is lifted by reset-failed', async () => {
+  it('can start again after reset-failed clears the start limit', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
     node.processes.ends('/main', { code: 3 });
     await node.supervisor.start('a.service');
@@ -178,7 +178,7 @@ describe('the end of a service', () => {
     expect(node.reasonOf('a.service')).toBe('exited with 3; restarts in 100 ms');
   });
 
-  it('a start limit ends with the life of the machine', async () => {
+  it('gets a fresh start limit after the node is killed', async () => {
     await using node = serviceNode('ExecStart=/main');
 
     const results: string[] = [];
@@ -196,7 +196,7 @@ describe('the end of a service', () => {
     ['', { signal: 'SIGKILL' as const }, 'failed'],
     ['', { code: 5 }, 'failed'],
     ['RemainAfterExit=yes', { code: 0 }, 'active'],
-  ])('with %j and %j leaves it %s', async (more, exit, state) => {
+  ])('with %j and the exit %j becomes %s', async (more, exit, state) => {
     await using node = serviceNode(`ExecStart=/main\n${more}`);
     await node.supervisor.start('a.service');
 
@@ -207,7 +207,7 @@ describe('the end of a service', () => {
   });
 });
 
-describe('a stop', () => {
+describe('stopping a service', () => {
   it('runs ExecStop, sends KillSignal, and SIGKILL after TimeoutStopSec, then ExecStopPost', async () => {
     await using node = serviceNode(
       'ExecStart=/main\nExecStop=/stop\nExecStopPost=/after\nKillSignal=SIGINT\nTimeoutStopSec=5',
@@ -228,7 +228,7 @@ describe('a stop', () => {
     expect(node.reasonOf('a.service')).toContain('TimeoutStopSec=');
   });
 
-  it('during a start ends it', async () => {
+  it('cancels a start in progress', async () => {
     await using node = serviceNode('ExecStartPre=/hangs\nExecStart=/main\nRestart=always');
 
     const start = node.supervisor.start('a.service');
@@ -241,7 +241,7 @@ describe('a stop', () => {
     expect(node.stateOf('a.service')).toBe('inactive');
   });
 
-  it('that goes on is awaited by a start that comes meanwhile', async () => {
+  it('makes a new start wait until the stop has finished', async () => {
     await using node = serviceNode('ExecStart=/main\nTimeoutStopSec=5');
     node.processes.ignoresTerm('/main');
     await node.supervisor.start('a.service');
@@ -259,7 +259,7 @@ describe('a stop', () => {
     expect(node.stateOf('a.service')).toBe('active');
   });
 
-  it('wins over a restart that waits', async () => {
+  it('cancels a scheduled restart', async () => {
     await using node = serviceNode('ExecStart=/main\nRestart=always');
     await node.supervisor.start('a.service');
     node.processes.end('/main', { code: 1 });
@@ -271,7 +271,7 @@ describe('a stop', () => {
     expect(node.processes.events).toEqual(['start /main']);
   });
 
-  it('of all gives each unit its own time, and names those that had to be killed', async () => {
+  it('gives each unit its own timeout in stopAll, and returns those that had to be killed', async () => {
     await using node = serviceNode('ExecStart=/main\nTimeoutStopSec=200');
     node.put('etc/systemd/system/b.service', '[Service]\nExecStart=/other\nKillMode=mixed\n');
     node.processes.ignoresTerm('/main');
@@ -288,7 +288,7 @@ describe('a stop', () => {
     expect(await stop).toEqual(['a.service']);
   });
 
-  it('with KillMode=none leaves the process, which stopAll still ends', async () => {
+  it('leaves the process running with KillMode=none, until stopAll kills it', async () => {
     await using node = serviceNode('ExecStart=/main\nKillMode=none');
     await node.supervisor.start('a.service');
 
@@ -301,7 +301,7 @@ describe('a stop', () => {
   });
 });
 
-describe('what cannot run here is skipped with the reason', () => {
+describe('units that cannot run on a process node', () => {
   it.each([
     ['docker.service', '', 'process nodes have no Docker daemon'],
     ['docker-tcp.socket', '[Socket]\nListenStream=1\n', 'process nodes have no Docker daemon'],
@@ -335,7 +335,7 @@ describe('what cannot run here is skipped with the reason', () => {
       '[Unit]\nRequires=docker.service\n[Service]\nExecStart=/a\n',
       'it needs docker.service, which is skipped',
     ],
-  ])('%s %j', async (name, text, reason) => {
+  ])('skips %s %j with the reason', async (name, text, reason) => {
     await using node = fakeNode();
     node.put('etc/here', '');
     if (text !== undefined) node.unit(name, text);
@@ -346,7 +346,7 @@ describe('what cannot run here is skipped with the reason', () => {
     expect(node.processes.events).toEqual([]);
   });
 
-  it('and an assertion that does not hold is a failure', async () => {
+  it('fails a unit with an unmet assertion instead of skipping it', async () => {
     await using node = fakeNode();
     node.unit('a.service', '[Unit]\nAssertPathExists=/x\n[Service]\nExecStart=/a\n');
 

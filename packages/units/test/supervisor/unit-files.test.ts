@@ -14,7 +14,7 @@ function world() {
   return node;
 }
 
-it('a web server in an image and its sidekick run, and stop together', async () => {
+it('runs a containerized web server with its sidekick, and stops them together', async () => {
   await using node = world();
   const words = ['kill web-1', 'rm web-1', 'pull example/web:1.4.2', 'stop web-1'];
   const run = 'run --name web-1 -p 10.0.0.1:80:80 example/web:1.4.2';
@@ -47,7 +47,7 @@ it('a web server in an image and its sidekick run, and stop together', async () 
   expect(warnings).toEqual([]);
 });
 
-it('a service finds what a oneshot has made, and its options are words', async () => {
+it('starts a service after the oneshot that prepares it, and splits its options into arguments', async () => {
   await using node = world();
   for (const path of ['/bin/install', '/bin/rm', '/bin/kill']) node.processes.ends(path, {});
 
@@ -66,7 +66,7 @@ it('a service finds what a oneshot has made, and its options are words', async (
   ]);
 });
 
-it('a registry in a container is skipped with line and reason', async () => {
+it('skips a registry that runs in Docker, with the line and the reason', async () => {
   await using node = world();
 
   expect(await node.supervisor.start('registry.service')).toBe('skipped');

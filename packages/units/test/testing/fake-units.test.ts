@@ -1,10 +1,10 @@
 import { FakeUnits, managerRules } from '@corral/units/testing';
 import { describe, expect, it } from 'vitest';
 
-describe('the fake', () => {
+describe('FakeUnits', () => {
   it.each(managerRules)('$name', ({ check }) => check(new FakeUnits()));
 
-  it('lets a test end a unit, and runs the text of the last reload', async () => {
+  it('lets a test fail a unit, and keeps the text from the last reload', async () => {
     const units = new FakeUnits();
     await units.load('a.service', 'old');
     await units.daemonReload();

@@ -137,5 +137,5 @@ function say(text: string, severity: string): void {
 function byId<E extends HTMLElement>(id: string, kind: abstract new () => E): E {
   const element = document.getElementById(id);
   if (element instanceof kind) return element;
-  throw new Error(`the page has no ${id}`);
+  throw new Error(`the page has no element with the ID ${id}`);
 }

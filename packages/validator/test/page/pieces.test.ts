@@ -20,11 +20,11 @@ it.each([
   ['  ip: $private_ipv4', '  key(ip:) variable($private_ipv4)'],
   ['  [Service]', 'section(  [Service])'],
   ['url: http://a/#b', 'key(url:) http://a/#b'],
-])('%j', (line, expected) => {
+])('highlights %j', (line, expected) => {
   expect(drawn(line)).toBe(expected);
 });
 
-it('a mark cuts through what is drawn', () => {
+it('combines the marks of findings with syntax highlighting', () => {
   const line = 'hostnme: n1';
 
   const finding = { severity: 'warning', line: 2, column: 1, endColumn: 8, message: '' } as const;

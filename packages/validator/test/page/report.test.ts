@@ -4,7 +4,7 @@ import { countsOf, listedOf, markedOf, reportOf } from '../../src/page/report.js
 
 const place = { rule: 'unknown-key', line: 2, column: 3 };
 
-it('the report has places, messages and cures', () => {
+it('includes locations, messages and hints in the report', () => {
   const findings = [
     { severity: 'error', ...place, line: 0, message: 'no text' },
     { severity: 'warning', ...place, message: 'no unit', hint: 'add:\n- name: a' },
@@ -19,14 +19,14 @@ line 2, column 3: warning: no unit
   expect(reportOf('n1.yaml', [])).toBe('n1.yaml: no findings\n');
 });
 
-it('counts say one and many', () => {
+it('uses singular and plural forms in counts', () => {
   const finding = { severity: 'info', ...place, message: '' } as const;
 
   expect(countsOf([finding])).toBe('1 note');
   expect(countsOf([finding, finding])).toBe('2 notes');
 });
 
-it('the list is short, and what many findings say hides no other', () => {
+it('caps the list, so that identical findings do not crowd out different ones', () => {
   const same = { severity: 'warning', ...place, message: 'no unit' } as const;
   const other = { ...same, hint: 'add one' };
   const others = Array.from({ length: 300 }, (_, i) => ({ ...same, message: `no ${i}` }));
@@ -36,7 +36,7 @@ it('the list is short, and what many findings say hides no other', () => {
   expect(listedOf(others)).toEqual(others.slice(0, 200));
 });
 
-it('the lines of equal findings are marked beyond those that are listed', () => {
+it('marks more identical findings in the editor than it lists', () => {
   const same = { severity: 'warning', ...place, message: 'no unit' } as const;
   const many = Array.from({ length: 1_000 }, (_, i) => ({ ...same, line: i + 1 }));
   const other = { ...same, line: 1_001, message: 'no name' };

@@ -9,11 +9,11 @@ it.each([
   ['  - name: etcd2.service', 4],
   ['  - core', 2],
   ['    [Service]', 4],
-])('behind %j a line begins with %i blanks', (line, blanks) => {
+])('indents the line after %j by %i spaces', (line, blanks) => {
   expect(indentAfter(line)).toBe(' '.repeat(blanks));
 });
 
-it('blocks move there and back, and empty lines stay empty', () => {
+it('indents and outdents a block, and leaves empty lines empty', () => {
   const lines = ['units:', '', '  - name: a'];
 
   expect(indented(lines)).toEqual(['  units:', '', '    - name: a']);

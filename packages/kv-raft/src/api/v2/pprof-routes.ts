@@ -96,7 +96,7 @@ export class Profiling {
       return;
     }
     const gone = new AbortController();
-    response.once('close', () => gone.abort(new Error('the client has gone')));
+    response.once('close', () => gone.abort(new Error('the client disconnected')));
     const session = new Session();
     session.connect();
     try {

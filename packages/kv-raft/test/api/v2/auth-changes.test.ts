@@ -30,8 +30,8 @@ function roles(name: string, ...list: string[]): ReturnType<typeof setFile> {
   return setFile(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles: list }));
 }
 
-describe('a change of users and roles', () => {
-  it('makes the directories once, in the order of etcd', async () => {
+describe('AuthChanges', () => {
+  it("creates the auth directories once, in etcd's order", async () => {
     const { changes: made, backend } = changes();
 
     await made.createUser({ ...nobody, password: 'pw' });
@@ -47,7 +47,7 @@ describe('a change of users and roles', () => {
     ]);
   });
 
-  it('keeps what another member granted at the same moment', async () => {
+  it('keeps a role that another member granted concurrently', async () => {
     const { changes: made, backend } = changes();
     backend.apply(roles('bob', 'a'));
     backend.before = () => {
@@ -61,7 +61,7 @@ describe('a change of users and roles', () => {
     expect(backend.auth.user('bob')?.value.roles).toEqual(['a', 'ours', 'theirs']);
   });
 
-  it('is refused when another member was faster with the same', async () => {
+  it('rejects a grant that another member made first', async () => {
     const { changes: made, backend } = changes();
     backend.apply(roles('bob', 'a'));
     backend.before = () => {
@@ -78,7 +78,7 @@ describe('a change of users and roles', () => {
     });
   });
 
-  it('finds nobody when the user was removed under it', async () => {
+  it('returns 404 if the user is deleted concurrently', async () => {
     const { changes: made, backend } = changes();
     backend.apply(roles('bob', 'a'));
     backend.before = () => {
@@ -91,7 +91,7 @@ describe('a change of users and roles', () => {
     expect(outcome).toMatchObject({ status: 404, message: 'auth: User bob does not exist.' });
   });
 
-  it('gives up when somebody else is always faster', async () => {
+  it('gives up after 16 conflicting writes', async () => {
     const { changes: made, backend } = changes();
     backend.apply(roles('bob', 'a'));
     let others = 0;
@@ -106,7 +106,7 @@ describe('a change of users and roles', () => {
     expect(others).toBe(16);
   });
 
-  it('is already done when another member switched auth on meanwhile', async () => {
+  it('reports "already enabled" if another member enabled auth concurrently', async () => {
     const { changes: made, backend } = changes();
     backend.apply(roles('root'));
     backend.before = ({ kind }) => {
@@ -119,7 +119,7 @@ describe('a change of users and roles', () => {
     expect(backend.auth.enabled).toBe(true);
   });
 
-  it('keeps a role guest that is narrower when auth is switched on', async () => {
+  it('keeps an existing, narrower guest role when enabling auth', async () => {
     const { changes: made, backend } = changes();
     await made.createRole('guest', { read: ['/pub'], write: null });
     backend.apply(roles('root'));
@@ -130,7 +130,7 @@ describe('a change of users and roles', () => {
     expect(backend.auth.role('guest')?.value.kv).toEqual({ read: ['/pub'], write: null });
   });
 
-  it('does not hash a password for a user who is not there', async () => {
+  it('does not hash the password of a nonexistent user', async () => {
     const { changes: made, hasher } = changes();
 
     const outcome = await made.updateUser({ ...nobody, password: 'pw', grant: ['a'] });
@@ -139,7 +139,7 @@ describe('a change of users and roles', () => {
     expect(hasher.asked).toEqual([]);
   });
 
-  it('refuses a password that bcrypt would cut, of 73 bytes in 37 characters', async () => {
+  it('rejects a password that bcrypt would truncate (73 bytes in 37 characters)', async () => {
     const { changes: made, hasher } = changes();
 
     const outcome = await made.createUser({ ...nobody, password: `${'é'.repeat(36)}x` });
@@ -148,7 +148,7 @@ describe('a change of users and roles', () => {
     expect(hasher.asked).toEqual([]);
   });
 
-  it('says so when too many passwords wait', async () => {
+  it('fails with "too many requests" when the hashing queue is full', async () => {
     const { changes: made, backend, hasher } = changes();
     hasher.answer = undefined;
 
@@ -158,7 +158,7 @@ describe('a change of users and roles', () => {
     expect(backend.written).toEqual([]);
   });
 
-  it('tells why the cluster gave no result, whatever was asked', async () => {
+  it("returns the cluster's failure from every operation", async () => {
     const { changes: made, backend } = changes();
     const failure = 'E_RAFT_NO_LEADER' as const;
     backend.failure = failure;

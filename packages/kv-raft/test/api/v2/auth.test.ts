@@ -101,8 +101,8 @@ const hostile = [
   'http://127.0.0.1/v2/keys/a/../secret',
 ];
 
-describe('what is not granted', () => {
-  it.each(hostile)('is not read by %s', async (path) => {
+describe('access without permission', () => {
+  it.each(hostile)('cannot read the secret through %s', async (path) => {
     const user = await exchange(member.url, { method: 'GET', path, headers: asBob });
     const guest = await get(member.url, path);
 
@@ -112,7 +112,7 @@ describe('what is not granted', () => {
     }
   });
 
-  it.each(hostile)('is not changed by %s', async (path) => {
+  it.each(hostile)('cannot modify keys through %s', async (path) => {
     for (const method of ['PUT', 'POST', 'DELETE', 'PATCH', 'put', 'TRACE', 'LOCK']) {
       const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
       const body = 'value=changed&recursive=true&dir=true';
@@ -131,7 +131,7 @@ describe('what is not granted', () => {
     expect(all.body.match(/"key":"[^"]*"/g)).toEqual(['"key":"/a"', '"key":"/secret"']);
   });
 
-  it('is refused in the same words to a wrong password and to an unknown user', async () => {
+  it('gets the same response for a wrong password and an unknown user', async () => {
     const path = '/v2/keys/secret';
 
     const [wrong, unknown, root] = await Promise.all(
@@ -148,7 +148,7 @@ describe('what is not granted', () => {
     }
   });
 
-  it('includes the level of the log, which etcd gives away', async () => {
+  it('cannot change the log level, which etcd leaves unprotected', async () => {
     const path = '/config/local/log';
     const level = { Level: 'DEBUG' };
 
@@ -163,9 +163,9 @@ describe('what is not granted', () => {
   });
 });
 
-describe('what stays free with auth on', () => {
+describe('permitted requests with auth enabled', () => {
   it.each(['/v2/members', '/v2/machines', '/v2/stats/self', '/version', '/health', '/metrics'])(
-    '%s',
+    'serves %s without credentials',
     async (path) => {
       const { status } = await get(member.url, path);
 
@@ -173,7 +173,7 @@ describe('what stays free with auth on', () => {
     },
   );
 
-  it('what a user may: also a watch, and names that look like tricks', async () => {
+  it('lets a user watch its keys and use names such as __proto__', async () => {
     const path = '/v2/keys/a/__proto__';
     const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
 
@@ -191,7 +191,7 @@ describe('what stays free with auth on', () => {
 });
 
 describe('users and roles', () => {
-  it('are the same after a restart', async () => {
+  it('survive a restart', async () => {
     await using directory = await temporaryDirectory();
     const words = singleMemberWords(directory.path);
     const first = await start(words);
@@ -212,7 +212,7 @@ describe('users and roles', () => {
     ['undecided', undefined],
     ['2.0.0', '2.0.0'],
     ['1.9.0', '1.9.0'],
-  ])('are out of reach while the version of the cluster is %s', async (_what, cluster) => {
+  ])('are unavailable while the cluster version is %s', async (_what, cluster) => {
     await using served = await serve({ versions: { server: '2.3.8', cluster } });
 
     const answer = await get(served.url, '/v2/auth/users');
@@ -223,7 +223,7 @@ describe('users and roles', () => {
     );
   });
 
-  it('of more than 1 MiB of JSON are refused with 413', async () => {
+  it('are rejected with 413 if the JSON body exceeds 1 MiB', async () => {
     const body = `{"user":"x","password":"y"}${' '.repeat(1024 * 1024)}`;
 
     const answer = await exchange(member.url, {
@@ -246,8 +246,8 @@ describe('users and roles', () => {
   });
 });
 
-describe('when too many passwords wait', () => {
-  it('the answer is 503, and nothing is done', async () => {
+describe('a full password hashing queue', () => {
+  it('causes a 503 response and changes nothing', async () => {
     const backend = authBackend();
     const root = encodeUser({ user: 'root', password: fakeHash('r'), roles: null });
     backend.apply(setFile('/2/users/root', root));

@@ -62,8 +62,8 @@ const crowd = `
     require('node:net').connect(port, '127.0.0.1', () => (up += 1) === count && end());
   }`;
 
-describe('a crowd that comes at once', () => {
-  it('waits in the queue of the system while the store is busy, as with etcd', async () => {
+describe('a burst of connections', () => {
+  it('waits in the listen backlog while the server is busy, as in etcd', async () => {
     const { url } = await listening({});
     const { port } = new URL(url);
 
@@ -74,8 +74,8 @@ describe('a crowd that comes at once', () => {
   });
 });
 
-describe('when there is no room left', () => {
-  it('who has waited longest without a whole request goes', async () => {
+describe('the connection limit', () => {
+  it('closes the oldest connection with an incomplete request', async () => {
     const { url } = await listening({ most: 3 });
     const watch = await dial(url, hold);
     await once(watch.socket, 'data');
@@ -95,7 +95,7 @@ describe('when there is no room left', () => {
     expect(watch.socket.destroyed).toBe(false);
   });
 
-  it('each of those that come at once needs another one to go', () => {
+  it('evicts one connection for each new one in a burst', () => {
     const connections = new Connections({ most: 2, mostPerAddress: 0 });
     const sockets = [1, 2, 3, 4, 5].map((port) => connected(port));
 
@@ -104,7 +104,7 @@ describe('when there is no room left', () => {
     expect(areGone(sockets)).toEqual([true, true, true, false, false]);
   });
 
-  it('a watch stays that was asked for behind another request', async () => {
+  it('keeps a connection whose watch was pipelined after another request', async () => {
     const { url } = await listening({ most: 1 });
     const client = await dial(url, `GET / HTTP/1.1\r\nHost: a\r\n\r\n${hold}`);
     while (client.text.split('HTTP/1.1 200').length < 3) await once(client.socket, 'data');
@@ -114,7 +114,7 @@ describe('when there is no room left', () => {
     expect(client.socket.destroyed).toBe(false);
   });
 
-  it('a client goes whose request was answered before it was whole', async () => {
+  it('evicts a client that got its response before its request was complete', async () => {
     const { url } = await listening({ most: 1 });
     const body = 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1';
     const early = await dial(url, body);
@@ -127,7 +127,7 @@ describe('when there is no room left', () => {
     expect(next.body).toBe('here');
   });
 
-  it('a secure connection is not mistaken for one from the same port to another of ours', () => {
+  it('tells apart TLS connections from the same remote port to different local ports', () => {
     const connections = new Connections({ most: 2, mostPerAddress: 0 });
     const sockets = [connected(1), connected(2), connected(3)];
     const secure = connected(1);
@@ -141,7 +141,7 @@ describe('when there is no room left', () => {
     expect(areGone(sockets)).toEqual([false, true, false]);
   });
 
-  it('for a client with many addresses of IPv6 it is turned away, too', () => {
+  it('counts the IPv6 addresses of one /64 network as one client', () => {
     const connections = new Connections({ most: 9, mostPerAddress: 1 });
     const from = ['2001:db8::1', '2001:db8::2:3', '2001:db8:0:1::1', '::1', '::ffff:10.0.0.1'];
     const sockets = [...from, '::ffff:10.0.0.2'].map((address) => connected(1, address));
@@ -151,7 +151,7 @@ describe('when there is no room left', () => {
     expect(areGone(sockets)).toEqual([false, true, false, false, false, false]);
   });
 
-  it('for an address it is turned away, and let in when another one has left', async () => {
+  it('rejects a second connection from an address until the first has closed', async () => {
     const { url } = await listening({ mostPerAddress: 1 });
     const first = await dial(url, 'GET / HT');
 

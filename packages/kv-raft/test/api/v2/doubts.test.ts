@@ -28,28 +28,28 @@ function put(type: string | undefined, body: string, query = ''): Asked {
 
 const doubtful: readonly (readonly [string, Asked, number, number, string])[] = [
   [
-    'a body that is no form by its type',
+    'a body whose content type is not a form',
     put('application/json', '{"value":"secret"}'),
     415,
     210,
     'a body of type "application/json" is ignored: send it as application/x-www-form-urlencoded',
   ],
   [
-    'a body without a type',
+    'a body without a content type',
     put(undefined, 'value=secret'),
     415,
     210,
     'a body of type "" is ignored: send it as application/x-www-form-urlencoded',
   ],
   [
-    'a misspelt parameter of the query',
+    'a misspelled query parameter',
     put(formType, 'value=secret', '?prevIndx=7'),
     400,
     209,
     'unknown parameter "prevIndx"; did you mean "prevIndex"?',
   ],
   [
-    'a misspelt parameter of the form',
+    'a misspelled form parameter',
     put(formType, 'value=secret&preValue=secret'),
     400,
     209,
@@ -57,9 +57,9 @@ const doubtful: readonly (readonly [string, Asked, number, number, string])[] = 
   ],
 ];
 
-describe('what does not say what it means', () => {
+describe('a suspicious request', () => {
   it.each(doubtful)(
-    'is refused with -strict-requests: %s',
+    'is rejected with -strict-requests: %s',
     async (_what, asked, status, code, cause) => {
       const answer = await exchange(strict.url, asked);
 
@@ -72,13 +72,13 @@ describe('what does not say what it means', () => {
     },
   );
 
-  it('is refused also where no parameter is alike, which only then is told', async () => {
+  it('is rejected in strict mode even if the parameter resembles no known one', async () => {
     const answer = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
 
     expect(parsed(answer).cause).toBe('unknown parameter "x"');
   });
 
-  it('is taken as etcd takes it, and logged once a minute without what it holds', async () => {
+  it('is handled as in etcd by default, and logged once a minute without its values', async () => {
     for (const [, asked] of [...doubtful, ...doubtful]) {
       expect([200, 201]).toContain((await exchange(lax.url, asked)).status);
     }
@@ -93,7 +93,7 @@ describe('what does not say what it means', () => {
     );
   });
 
-  it('is looked for among the first names: a form may have millions', () => {
+  it('has only its first parameter names checked, because a form may have millions', () => {
     const log = new RecordingLog();
     const doubts = new Doubts({ strict: false, clock: new ManualClock(), logger: log });
     let read = 0;
@@ -106,7 +106,7 @@ describe('what does not say what it means', () => {
     expect(read).toBeLessThan(100);
   });
 
-  it('is not what comes without a body, nor a form with a charset', async () => {
+  it('is not reported for an empty body, with a JSON type or a form type with a charset', async () => {
     const types = ['application/json', `${formType}; charset=utf-8`];
 
     const answers = await Promise.all(types.map((type) => exchange(strict.url, put(type, ''))));

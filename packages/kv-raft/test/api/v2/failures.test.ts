@@ -22,8 +22,8 @@ const causes: readonly (readonly [RequestFailure, string])[] = [
   ['E_DISK_FULL', 'etcdserver: no space'],
 ];
 
-describe('a request that the member could not finish', () => {
-  it.each(causes)('(%s) is answered 500, code 300, with the cause', async (failure, cause) => {
+describe('a request that fails in the member', () => {
+  it.each(causes)('returns 500 with code 300 and the cause for %s', async (failure, cause) => {
     const outcome = { ok: false, failure } as const;
     await using server = await serve({
       write: () => Promise.resolve(outcome),
@@ -39,7 +39,7 @@ describe('a request that the member could not finish', () => {
     expect(written.headers['x-etcd-index']).toBe('0');
   });
 
-  it('(E_RAFT_REMOVED) is answered 503, which says that it was not taken', async () => {
+  it('returns 503 for E_RAFT_REMOVED, to show that it was not executed', async () => {
     await using server = await serve({
       write: () => Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' }),
     });
@@ -50,7 +50,7 @@ describe('a request that the member could not finish', () => {
     expect(answer.body).toContain('"cause":"etcdserver: server stopped"');
   });
 
-  it('because of a fault in here is answered 500 without telling what, and logged', async () => {
+  it('returns a generic 500 for an internal error, and logs the details', async () => {
     await using server = await serve({ write: () => Promise.reject(new Error('secret detail')) });
 
     const answer = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
@@ -63,7 +63,7 @@ describe('a request that the member could not finish', () => {
   });
 });
 
-describe('a membership change that is refused', () => {
+describe('a rejected membership change', () => {
   const refusals: readonly (readonly [MemberRefusal, number, string])[] = [
     [{ kind: 'id-exists' }, 409, 'etcdserver: ID exists'],
     [{ kind: 'peer-url-exists' }, 409, 'etcdserver: peerURL exists'],
@@ -73,7 +73,7 @@ describe('a membership change that is refused', () => {
     [{ kind: 'failed', failure: 'E_RAFT_NO_LEADER' }, 500, 'etcdserver: no leader'],
   ];
 
-  it.each(refusals)('(%j) is answered %d and %j', async (refusal, status, message) => {
+  it.each(refusals)('maps %j to status %d and message %j', async (refusal, status, message) => {
     const asked: string[] = [];
     await using server = await serve({
       updateMember: (id) => {
@@ -93,7 +93,7 @@ describe('a membership change that is refused', () => {
     expect(asked).toEqual(['ab']);
   });
 
-  it('because the member was removed before is answered 410 to a second DELETE', async () => {
+  it('returns 410 when deleting a member that was already removed', async () => {
     await using server = await serve({});
 
     const answer = await exchange(server.url, { method: 'DELETE', path: '/v2/members/00ab' });
@@ -106,7 +106,7 @@ describe('a membership change that is refused', () => {
 });
 
 describe('a member without a leader', () => {
-  it('says so everywhere, and still reads', async () => {
+  it('reports that on its status endpoints, and still serves reads', async () => {
     await using server = await serve({});
 
     const answers = await Promise.all(
@@ -124,7 +124,7 @@ describe('a member without a leader', () => {
     ]);
   });
 
-  it('is unhealthy after a second, also when nothing answers', async () => {
+  it('reports itself unhealthy even if the read barrier never completes', async () => {
     await using server = await serve({ readBarrier: () => new Promise(() => undefined) });
 
     const answer = await get(server.url, '/health');
@@ -132,7 +132,7 @@ describe('a member without a leader', () => {
     expect(answer.status).toBe(503);
   });
 
-  it('tells its figures without one, and leaves rates of zero out', async () => {
+  it('reports its stats with an empty leader, and omits zero rates', async () => {
     await using server = await serve({});
 
     const answer = await get(server.url, '/v2/stats/self');

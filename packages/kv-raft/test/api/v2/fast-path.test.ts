@@ -126,7 +126,7 @@ const get = 'GET /v2/keys/a?quorum=true HTTP/1.1\r\nHost: a\r\n\r\n';
 const put = 'PUT /v2/keys/a HTTP/1.1\r\nHost: a\r\nContent-Length: 7\r\n\r\nvalue=1';
 
 describe('a connection', () => {
-  it('takes the short way while its requests are whole and plain', async () => {
+  it('stays on the fast path while its requests are complete and simple', async () => {
     const place = await listening();
     const client = new Client(place.port);
 
@@ -146,15 +146,15 @@ describe('a connection', () => {
     ['another path', 'GET /version HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['another method', 'HEAD /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['HTTP/1.0', 'GET /v2/keys/a HTTP/1.0\r\nHost: a\r\n\r\n'],
-    ['a header that is not known', get.replace('Host', 'Cookie: b\r\nHost')],
-    ['an end of the connection', get.replace('Host', 'Connection: close\r\nHost')],
-    ['a header twice', get.replace('Host', 'Accept: b\r\nAccept: c\r\nHost')],
-    ['a body of a GET', put.replace('PUT', 'GET')],
+    ['an unknown header', get.replace('Host', 'Cookie: b\r\nHost')],
+    ['Connection: close', get.replace('Host', 'Connection: close\r\nHost')],
+    ['a duplicate header', get.replace('Host', 'Accept: b\r\nAccept: c\r\nHost')],
+    ['a GET with a body', put.replace('PUT', 'GET')],
     [
-      'chunks',
+      'chunked encoding',
       `${put.replace('Content-Length: 7', 'Transfer-Encoding: chunked').replace('value=1', '0')}\r\n\r\n`,
     ],
-  ])('%s goes to Node, and all that follows', async (_what, bytes) => {
+  ])('falls back to Node on %s', async (_what, bytes) => {
     const place = await listening();
     const client = new Client(place.port);
     client.send(get);
@@ -167,7 +167,7 @@ describe('a connection', () => {
     expect(place.short).toHaveLength(1);
   });
 
-  it('has no time-out any more when it leaves the short way', async () => {
+  it('has its timeout cleared when it leaves the fast path', async () => {
     const place = await listening();
     const client = new Client(place.port);
 
@@ -177,7 +177,7 @@ describe('a connection', () => {
     expect(place.timeoutsMs).toEqual([0]);
   });
 
-  it('parts of a request reach Node as they came, with what is before them answered', async () => {
+  it('passes a partial request to Node intact, after serving the requests before it', async () => {
     const place = await listening();
     const client = new Client(place.port);
 
@@ -189,7 +189,7 @@ describe('a connection', () => {
     expect(place.long).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
   });
 
-  it('gets the answers to what it sends in one piece in one', async () => {
+  it('gets one write of responses for requests that arrive in one chunk', async () => {
     const place = await listening();
     const client = new Client(place.port);
     const pieces: string[] = [];
@@ -206,7 +206,7 @@ describe('a connection', () => {
     ]);
   });
 
-  it('gets its answers in the order of its requests, whichever way they take', async () => {
+  it('gets responses in request order across both paths', async () => {
     const answers: (() => void)[] = [];
     const place = await listening({
       answer: () =>
@@ -227,7 +227,7 @@ describe('a connection', () => {
     expect(await client.answers(2)).toEqual(['late', 'long']);
   });
 
-  it('ends with its answer when the member drains, and when the client has said all', async () => {
+  it('closes after the response if the member is draining or the client has half-closed', async () => {
     const place = await listening({ isDraining: true });
     const client = new Client(place.port);
     client.send(get);
@@ -255,8 +255,8 @@ function byHand(): {
   return { tell, answer };
 }
 
-describe('a request behind one that has no answer yet', () => {
-  it('is answered although its client has said all', async () => {
+describe('a request pipelined after a pending one', () => {
+  it('gets a response even if the client has half-closed', async () => {
     const { tell, answer } = byHand();
     const place = await listening({ answer });
     const client = new Client(place.port);
@@ -273,7 +273,7 @@ describe('a request behind one that has no answer yet', () => {
     expect(client.text.match(/late/g)).toHaveLength(2);
   });
 
-  it('is not taken when the connection ends with that answer', async () => {
+  it('is not executed if the connection closes after the first response', async () => {
     const { tell, answer } = byHand();
     const place = await listening({ answer });
     const client = new Client(place.port);
@@ -290,7 +290,7 @@ describe('a request behind one that has no answer yet', () => {
     expect(tell).toHaveLength(1);
   });
 
-  it('is not taken while its client does not read', async () => {
+  it('is not executed while the client is not reading', async () => {
     const { tell, answer } = byHand();
     const place = await listening({ answer });
     const client = new Client(place.port);
@@ -311,7 +311,7 @@ describe('a request behind one that has no answer yet', () => {
     await expect.poll(() => [tell.length, place.left()], heard).toEqual([2, 1]);
   });
 
-  it('keeps its place when thousands come at once', async () => {
+  it('keeps its order among thousands that arrive at once', async () => {
     const { tell, answer } = byHand();
     const asked: string[] = [];
     const place = await listening({
@@ -386,7 +386,7 @@ describe('a watch', () => {
     fetch(`${url}/v2/keys/a`, { method: 'PUT', body: new URLSearchParams({ value }) });
 
   it.each(['wait=true', 'wait=true&stream=true'])(
-    'gets the same bytes either way: %s',
+    'gets the same bytes on both paths: %s',
     async (query) => {
       await using member = await startSingleMember();
       const port = Number(new URL(member.url).port);
@@ -408,7 +408,7 @@ describe('a watch', () => {
     },
   );
 
-  it('may be silent for as long as it likes, but not with something behind it', async () => {
+  it('may idle indefinitely, unless a request is pipelined after it', async () => {
     const answer: Answerer['answer'] = (_request, makeReader) => {
       makeReader().begin([]);
       return 'pieces';
@@ -429,7 +429,7 @@ describe('a watch', () => {
     expect(silent.socket.closed).toBe(false);
   });
 
-  it('that the server ends leaves the next request to be refused by Node’s', async () => {
+  it("leaves the next request to Node's server after a draining member ends it", async () => {
     const readers: WatchReader[] = [];
     const answer: Answerer['answer'] = (_request, makeReader) => {
       if (readers.length > 0) return undefined;
@@ -450,7 +450,7 @@ describe('a watch', () => {
     expect(await client.answers(1)).toEqual(['long']);
   });
 
-  it('that ends while its reader lags lets nobody overtake', async () => {
+  it('holds back later requests until its lagging client has read everything', async () => {
     const readers: WatchReader[] = [];
     const { tell, answer: late } = byHand();
     const answer: Answerer['answer'] = (request, makeReader) => {
@@ -470,13 +470,13 @@ describe('a watch', () => {
     readers[0]?.end();
     client.send(put);
     await allIsRead(place);
-    expect(tell, 'asked while the reader lags').toHaveLength(0);
+    expect(tell, 'requests handled while the client lags').toHaveLength(0);
 
     client.socket.resume();
     await expect.poll(() => tell.length, { timeout: 30_000 }).toBe(1);
   });
 
-  it('is answered before what its client asks behind it', async () => {
+  it('gets its response before the requests that are pipelined after it', async () => {
     await using member = await startSingleMember();
     const client = new Client(Number(new URL(member.url).port));
     client.send(watch('wait=true'));
@@ -491,7 +491,7 @@ describe('a watch', () => {
   });
 });
 
-it('a watch is one however its parameter is written', async () => {
+it('recognizes a watch whose parameter name is percent-encoded', async () => {
   await using member = await startSingleMember();
   const client = new Client(Number(new URL(member.url).port));
 
@@ -502,7 +502,7 @@ it('a watch is one however its parameter is written', async () => {
 });
 
 it(
-  `both ways give the same bytes (FUZZ_REQUESTS=${requests} FUZZ_SEED=${seed})`,
+  `sends the same bytes on both paths (FUZZ_REQUESTS=${requests} FUZZ_SEED=${seed})`,
   {
     timeout: 60_000 + requests * 60,
   },

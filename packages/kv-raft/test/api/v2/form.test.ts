@@ -8,8 +8,8 @@ function values(text: string): Record<string, string> {
   return Object.fromEntries(result.values);
 }
 
-describe('forms and queries', () => {
-  it('are read back as what a browser writes', () => {
+describe('form and query parsing', () => {
+  it('round-trips whatever URLSearchParams encodes', () => {
     const names = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 8 });
     const pairs = fc.uniqueArray(fc.tuple(names, fc.string({ unit: 'grapheme' })), {
       selector: ([name]) => name,
@@ -35,7 +35,7 @@ describe('forms and queries', () => {
     ['a=1;b=2&c=3', { a: '1', b: '2', c: '3' }],
     ['a=b=c', { a: 'b=c' }],
     ['a=x+y%2B', { a: 'x y+' }],
-  ])('%j is %j', (text, wanted) => {
+  ])('parses %j as %j', (text, wanted) => {
     expect(values(text)).toEqual(wanted);
   });
 
@@ -43,19 +43,19 @@ describe('forms and queries', () => {
     ['a=%zz', 'invalid URL escape "%zz"'],
     ['a=%2', 'invalid URL escape "%2"'],
     ['%=1', 'invalid URL escape "%"'],
-  ])('%j is refused with Go’s words', (text, message) => {
+  ])("rejects %j with Go's error message", (text, message) => {
     expect(parseForm(text)).toEqual({ ok: false, message });
   });
 
-  it('of a million names without values are read', () => {
+  it('parses a million names without values', () => {
     expect(values('a&'.repeat(1024 * 1024))).toEqual({ a: '' });
   });
 
-  it('bytes that are no UTF-8 become U+FFFD, each', () => {
+  it('replaces each invalid UTF-8 byte with U+FFFD', () => {
     expect(unescape('a%ff%fe%C3%A9é', false)).toBe('a\ufffd\ufffdéé');
   });
 
-  it('a plus is a blank in a form and a plus in a path', () => {
+  it('decodes a plus as a space in a form, but not in a path', () => {
     expect(unescape('a+b', true)).toBe('a b');
     expect(unescape('a+b', false)).toBe('a+b');
   });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { goJsonError } from '../../../src/api/v2/json-error.js';
 
-describe('a text that is no JSON', () => {
+describe('goJsonError', () => {
   it.each([
     ['unexpected end of JSON input', ''],
     ['unexpected end of JSON input', '{"a":[1,'],
@@ -26,11 +26,11 @@ describe('a text that is no JSON', () => {
     ['exceeded max depth', '['.repeat(1_000_000)],
     ['exceeded max depth', '{"a":'.repeat(100_000)],
     ["invalid character '\\n' in string literal", '"a\nb"'],
-  ])('is answered: %s', (message, text) => {
+  ])('reports: %s', (message, text) => {
     expect(goJsonError(text)).toBe(message);
   });
 
-  it('is told of for whatever JSON.parse refuses, and for nothing else', () => {
+  it('finds a syntax error exactly when JSON.parse does', () => {
     const characters = '{ } [ ] " , : \\ \n 1 - . e E 0 t f n u x'.split(' ');
     const pieces = fc.constantFrom(' ', ...characters, 'true', 'false', 'null', '"a"');
     const texts = fc.array(pieces, { maxLength: 12 }).map((parts) => parts.join(''));

@@ -4,8 +4,8 @@ import { goJson, goString } from '../../../src/api/v2/json.js';
 
 const text = fc.string({ unit: 'binary', maxLength: 40 });
 
-describe('JSON as Go writes it', () => {
-  it('is read back as what was written, whatever the text', () => {
+describe('Go-compatible JSON encoding', () => {
+  it('round-trips any string through JSON.parse', () => {
     fc.assert(
       fc.property(text, (value) => {
         expect(JSON.parse(goString(value))).toBe(value);
@@ -15,14 +15,14 @@ describe('JSON as Go writes it', () => {
     );
   });
 
-  it('is the same for a text as for a whole value, whatever the character', () => {
+  it('encodes every character the same in goString and goJson', () => {
     const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
     for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
 
     expect(characters.filter((one) => goString(one) !== goJson(one))).toEqual([]);
   });
 
-  it('keeps a backslash that stands before a b or an f', () => {
+  it('keeps a literal backslash before a b or an f', () => {
     expect(goString('C:\\bin\\files')).toBe('"C:\\\\bin\\\\files"');
   });
 

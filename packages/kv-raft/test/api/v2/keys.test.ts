@@ -6,7 +6,7 @@ import { sharedMember } from '../../support/member.js';
 const member = sharedMember();
 
 describe('values', () => {
-  it('of more than a megabyte are kept byte by byte', async () => {
+  it('of more than a megabyte are stored exactly', async () => {
     const value = 'é'.repeat(1_000_000);
 
     const put = await form(member.url, 'PUT', '/v2/keys/big', `value=${value}`);
@@ -16,7 +16,7 @@ describe('values', () => {
     expect(parsed(read).node?.value === value).toBe(true);
   });
 
-  it('may fill a form of 10 MiB, and not a byte more', async () => {
+  it('may fill a 10 MiB form, but not one byte more', async () => {
     const fits = 'x'.repeat(10 * 1024 * 1024 - 'value='.length);
 
     const taken = await form(member.url, 'PUT', '/v2/keys/limit', `value=${fits}`);
@@ -34,7 +34,7 @@ describe('values', () => {
     expect(parsed(read).node?.value?.length).toBe(fits.length);
   });
 
-  it('above 2 KiB are answered in chunks, smaller ones with a length', async () => {
+  it('over 2 KiB are sent chunked, and smaller ones with a Content-Length', async () => {
     const large = await form(member.url, 'PUT', '/v2/keys/large', `value=${'x'.repeat(4096)}`);
     const small = await form(member.url, 'PUT', '/v2/keys/small', 'value=x');
     const heads = await Promise.all(
@@ -52,8 +52,8 @@ describe('values', () => {
   });
 });
 
-describe('the headers of an answer', () => {
-  it('tell the cluster, the store’s index, and Raft’s index and term', async () => {
+describe('response headers', () => {
+  it('report the cluster ID, the store index, and the Raft index and term', async () => {
     const first = await form(member.url, 'PUT', '/v2/keys/headers', 'value=1');
     const second = await form(member.url, 'PUT', '/v2/keys/headers', 'value=2');
 
@@ -66,7 +66,7 @@ describe('the headers of an answer', () => {
     expect(Number(second.headers['x-raft-term'])).toBeGreaterThanOrEqual(2);
   });
 
-  it('of an error tell the index of its body and nothing of Raft', async () => {
+  it('of an error report the index from its body, and no Raft state', async () => {
     const answer = await get(member.url, '/v2/keys/missing');
 
     expect(answer.headers['x-etcd-index']).toBe(String(parsed(answer).index));
@@ -75,8 +75,8 @@ describe('the headers of an answer', () => {
   });
 });
 
-describe('keys in order', () => {
-  it('get names that rise with every POST, also when many come at once', async () => {
+describe('in-order keys', () => {
+  it('get unique, increasing names, even from concurrent POSTs', async () => {
     const posts = Array.from({ length: 20 }, (_unused, i) =>
       form(member.url, 'POST', '/v2/keys/queue', `value=${i}`),
     );
@@ -92,15 +92,15 @@ describe('keys in order', () => {
   });
 });
 
-describe('a ttl', () => {
-  it('shows the seconds that are left, and takes the key away when it is over', async () => {
+describe('a TTL', () => {
+  it('is reported in seconds, and removes the key when it expires', async () => {
     const put = await form(member.url, 'PUT', '/v2/keys/short?ttl=1', 'value=1');
     const gone = await poll(
       async () => {
         const answer = await get(member.url, '/v2/keys/short');
         return answer.status === 404 ? answer : undefined;
       },
-      { what: 'the expiry', timeoutMs: 15_000, clock: systemClock },
+      { what: 'the key to expire', timeoutMs: 15_000, clock: systemClock },
     );
 
     const { ttl, expiration = '' } = parsed(put).node!;
@@ -110,7 +110,7 @@ describe('a ttl', () => {
     expect(parsed(gone).index).toBeGreaterThan(parsed(put).node!.modifiedIndex!);
   });
 
-  it('that no 64 bits of nanoseconds hold is refused; the one below it lasts', async () => {
+  it('is rejected if it overflows 64-bit nanoseconds, and accepted just below that', async () => {
     const longest = '/v2/keys/longest?ttl=9223372036';
     const beyond = '/v2/keys/overflow?ttl=9223372037';
 
@@ -123,8 +123,8 @@ describe('a ttl', () => {
   });
 });
 
-describe('concurrent writers', () => {
-  it('of one compareAndSwap: exactly one wins, the others see 101', async () => {
+describe('concurrent compareAndSwap requests', () => {
+  it('have exactly one winner, and the others get error 101', async () => {
     const base = await form(member.url, 'PUT', '/v2/keys/race', 'value=0');
     const index = parsed(base).node!.modifiedIndex!;
     const swaps = Array.from({ length: 10 }, (_unused, i) =>
@@ -139,8 +139,8 @@ describe('concurrent writers', () => {
   });
 });
 
-describe('a DELETE', () => {
-  it('never reads its body: a condition there is none', async () => {
+describe('DELETE', () => {
+  it('ignores conditions in the request body', async () => {
     await form(member.url, 'PUT', '/v2/keys/unguarded', 'value=1');
 
     const answer = await exchange(member.url, {

@@ -70,7 +70,7 @@ describe('a request over a limit', () => {
       'the listing has more than 10 nodes; request a smaller directory',
     ],
   ])(
-    '-limit-%s is refused, and without the limit it is not',
+    'is rejected under -limit-%s, and accepted without it',
     async (_name, asked, status, cause) => {
       const refused = await exchange(limited.url, asked);
       const taken = await exchange(free.url, asked);
@@ -80,14 +80,14 @@ describe('a request over a limit', () => {
     },
   );
 
-  it('-limit-head-bytes is refused by its status alone', async () => {
+  it('is rejected with status 431 under -limit-head-bytes', async () => {
     const asked = { method: 'GET', path: '/v2/keys', headers: { X: 'x'.repeat(9_000) } };
 
     expect((await exchange(limited.url, asked)).status).toBe(431);
     expect((await exchange(free.url, asked)).status).toBe(200);
   });
 
-  it('-limit-watches is told to come again, until another one has ended', async () => {
+  it('is rejected with 503 under -limit-watches until another watch ends', async () => {
     const path = '/v2/keys/watched?wait=true';
     const first = await open(limited.url, { method: 'GET', path });
 
@@ -99,7 +99,7 @@ describe('a request over a limit', () => {
     expect((await get(limited.url, `${path}&waitIndex=1`)).status).toBe(200);
   });
 
-  it('outside of the keys is told as a message', async () => {
+  it('gets a plain JSON message outside /v2/keys', async () => {
     const answer = await get(limited.url, `/version?x=${'x'.repeat(2_048)}`);
 
     expect([answer.status, answer.body]).toEqual([
@@ -109,8 +109,8 @@ describe('a request over a limit', () => {
   });
 });
 
-describe('a key of thousands of segments', () => {
-  it('is listed whole', async () => {
+describe('a key with thousands of segments', () => {
+  it('is listed completely', async () => {
     await exchange(free.url, put(`/deep${'/a'.repeat(3_000)}`));
 
     const { status, body } = await get(free.url, '/v2/keys/deep?recursive=true');
@@ -119,7 +119,7 @@ describe('a key of thousands of segments', () => {
     expect(body.match(/"key":/g)).toHaveLength(3_001);
   });
 
-  it('whose listing is longer than any memory is told in pieces, and others are served', async () => {
+  it('has its huge listing streamed, and the member keeps serving', async () => {
     await exchange(free.url, put(`/deeper${'/a'.repeat(30_000)}`));
 
     const endless = await open(free.url, {

@@ -95,8 +95,8 @@ class Place {
   }
 }
 
-describe('a long answer', () => {
-  it('goes on when its reader has taken what there was, and not before', async () => {
+describe('a large response', () => {
+  it('continues only after the client has consumed the previous chunks', async () => {
     const place = new Place();
     const reader = place.begin();
     expect(place.turns).toHaveLength(0);
@@ -113,7 +113,7 @@ describe('a long answer', () => {
   });
 
   it.each([12_000, 50_000])(
-    'has pieces that are no longer than asked, with %i bytes a key',
+    'has chunks no longer than requested, with %i bytes per key',
     (value) => {
       const result = storeWith(100, value).list('/1', { recursive: true, sorted: false });
       if (!('listing' in result)) throw new Error('there is nothing to list');
@@ -126,7 +126,7 @@ describe('a long answer', () => {
     },
   );
 
-  it('takes turns with others', async () => {
+  it('is interleaved with other responses', async () => {
     const place = new Place();
     const readers = [place.begin(), place.begin()];
     await Promise.all(readers.map((reader) => reader.take()));
@@ -141,7 +141,7 @@ describe('a long answer', () => {
     expect(readers.map((reader, i) => reader.text.length > (before[i] ?? 0))).toEqual([true, true]);
   });
 
-  it('is not given to a 65th, unless somebody has taken nothing for ten seconds', async () => {
+  it('is rejected at the limit of 64, unless another client has stalled for ten seconds', async () => {
     const place = new Place();
     const [first] = Array.from({ length: 64 }, () => place.begin());
 
@@ -151,7 +151,7 @@ describe('a long answer', () => {
     expect([first?.stream.destroyed, place.answers.size]).toEqual([true, 64]);
   });
 
-  it('ends with its reader', async () => {
+  it('is released when its client disconnects', async () => {
     const place = new Place();
     const reader = place.begin();
 
@@ -162,32 +162,35 @@ describe('a long answer', () => {
   });
 });
 
-describe('a long listing', () => {
-  it.each(['', 'sorted=true&'])('comes whole and in chunks, for any client (%s)', async (query) => {
-    await using served = await serve({ store: storeWith(500) });
-    const path = `/v2/keys?${query}recursive=true`;
+describe('a large listing', () => {
+  it.each(['', 'sorted=true&'])(
+    'arrives complete and chunked on both request paths (%s)',
+    async (query) => {
+      await using served = await serve({ store: storeWith(500) });
+      const path = `/v2/keys?${query}recursive=true`;
 
-    const short = await get(served.url, path);
-    // The TE header forces this request through Node's server.
-    const long = await exchange(served.url, {
-      method: 'GET',
-      path: `${path}&x=%2f`,
-      headers: { TE: 'x' },
-    });
+      const short = await get(served.url, path);
+      // The TE header forces this request through Node's server.
+      const long = await exchange(served.url, {
+        method: 'GET',
+        path: `${path}&x=%2f`,
+        headers: { TE: 'x' },
+      });
 
-    for (const { status, headers, body } of [short, long]) {
-      const { node } = JSON.parse(body) as { node: { nodes: { nodes: unknown[] }[] } };
-      expect([status, headers['transfer-encoding'], headers['x-etcd-index']]).toEqual([
-        200,
-        'chunked',
-        '500',
-      ]);
-      expect(node.nodes.map(({ nodes }) => nodes.length)).toEqual(Array(10).fill(50));
-    }
-    expect(long.body).toBe(short.body);
-  });
+      for (const { status, headers, body } of [short, long]) {
+        const { node } = JSON.parse(body) as { node: { nodes: { nodes: unknown[] }[] } };
+        expect([status, headers['transfer-encoding'], headers['x-etcd-index']]).toEqual([
+          200,
+          'chunked',
+          '500',
+        ]);
+        expect(node.nodes.map(({ nodes }) => nodes.length)).toEqual(Array(10).fill(50));
+      }
+      expect(long.body).toBe(short.body);
+    },
+  );
 
-  it.each([10, 500])('has no length for HEAD, as from etcd (%i keys)', async (keys) => {
+  it.each([10, 500])('has no Content-Length for HEAD, as in etcd (%i keys)', async (keys) => {
     await using served = await serve({ store: storeWith(keys) });
 
     const { status, headers, body } = await exchange(served.url, {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseMediaType } from '../../../src/api/v2/media-type.js';
 
-describe('a Content-Type', () => {
+describe('parseMediaType', () => {
   it.each([
     ['text/plain', 'text/plain'],
     [' Text/PLAIN ', 'text/plain'],
@@ -11,7 +11,7 @@ describe('a Content-Type', () => {
     ['text/plain ; a="x; y" ; b=c ;', 'text/plain'],
     ['text/plain; a="\\""', 'text/plain'],
     ['a.b+c/d_e~f', 'a.b+c/d_e~f'],
-  ])('%j is of the type %s', (header, type) => {
+  ])('parses %j as %s', (header, type) => {
     expect(parseMediaType(header)).toEqual({ ok: true, type });
   });
 
@@ -26,23 +26,20 @@ describe('a Content-Type', () => {
     ['text/plain; charset="x', 'mime: invalid media parameter'],
     ['text/plain; charset="x"y', 'mime: invalid media parameter'],
     ['text/plain; a=1; A=1', 'mime: duplicate parameter name'],
-  ])('%j is refused: %s', (header, message) => {
+  ])('rejects %j: %s', (header, message) => {
     expect(parseMediaType(header)).toEqual({ ok: false, message });
   });
 
-  it.each(['\\(', '\\a', '\\\\'])(
-    'of many %j without an end is refused in little time',
-    (piece) => {
-      const start = performance.now();
+  it.each(['\\(', '\\a', '\\\\'])('quickly rejects an unterminated string of many %j', (piece) => {
+    const start = performance.now();
 
-      const result = parseMediaType(`a/b; a="${piece.repeat(100_000)}`);
+    const result = parseMediaType(`a/b; a="${piece.repeat(100_000)}`);
 
-      expect(result).toEqual({ ok: false, message: 'mime: invalid media parameter' });
-      expect(performance.now() - start).toBeLessThan(5_000);
-    },
-  );
+    expect(result).toEqual({ ok: false, message: 'mime: invalid media parameter' });
+    expect(performance.now() - start).toBeLessThan(5_000);
+  });
 
-  it('of a hundred thousand parameters is read in little time', () => {
+  it('quickly parses 100,000 parameters', () => {
     const header = `a/b${Array.from({ length: 100_000 }, (_, i) => `;p${i}=x`).join('')}`;
     const start = performance.now();
 

@@ -12,7 +12,7 @@ function send(method: string, path: string, body: string | Buffer): Promise<Answ
 }
 
 describe('the members API', () => {
-  it('lists members with exactly four fields, and names the leader', async () => {
+  it('lists members with exactly four fields, and reports the leader', async () => {
     const own = {
       id: member.memberId,
       name: 'one',
@@ -28,7 +28,7 @@ describe('the members API', () => {
     expect(listed.headers['x-etcd-cluster-id']).toBe(member.clusterId);
   });
 
-  it('moves a member to other peer URLs, sorted', async () => {
+  it("updates a member's peer URLs and sorts them", async () => {
     const path = `/v2/members/${member.memberId}`;
     const body = '{"peerURLs":["http://127.0.0.1:2382","http://127.0.0.1:2381"]}';
 
@@ -40,7 +40,7 @@ describe('the members API', () => {
     expect(moved[0]?.peerURLs).toEqual(['http://127.0.0.1:2381', 'http://127.0.0.1:2382']);
   });
 
-  it('refuses a JSON body above 1 MiB with 413 and goes on serving', async () => {
+  it('rejects a JSON body over 1 MiB with 413 and keeps serving', async () => {
     const fits = `{"peerURLs":[]}${' '.repeat(1024 * 1024 - 15)}`;
 
     const large = await send('POST', '/v2/members', `${fits} `);
@@ -53,12 +53,16 @@ describe('the members API', () => {
   });
 
   it.each([
-    ['no list', '{"peerURLs":"http://127.0.0.1:1"}', /"peerURLs" must be a list of strings/],
+    [
+      'a string instead of a list',
+      '{"peerURLs":"http://127.0.0.1:1"}',
+      /"peerURLs" must be a list of strings/,
+    ],
     ['numbers', '{"peerURLs":[7]}', /"peerURLs" must be a list of strings/],
-    ['two URLs in one', '{"peerURLs":["http://a:1,http://b:2"]}', /does not have the form/],
-    ['an impossible port', '{"peerURLs":["http://127.0.0.1:70000"]}', /port above 65535/],
-    ['half of a body', '{"peerURLs":[', /unexpected end of JSON/],
-  ])('refuses %s with 400', async (_what, body, why) => {
+    ['two URLs in one string', '{"peerURLs":["http://a:1,http://b:2"]}', /does not have the form/],
+    ['an out-of-range port', '{"peerURLs":["http://127.0.0.1:70000"]}', /port above 65535/],
+    ['a truncated body', '{"peerURLs":[', /unexpected end of JSON/],
+  ])('rejects %s with 400', async (_what, body, why) => {
     const answer = await send('POST', '/v2/members', body);
 
     expect(answer.status).toBe(400);
@@ -66,13 +70,13 @@ describe('the members API', () => {
     expect(await membersOf(member.url)).toHaveLength(1);
   });
 
-  it('refuses peer URLs that a member has with 409', async () => {
+  it("rejects another member's peer URLs with 409", async () => {
     const answer = await send('POST', '/v2/members', '{"peerURLs":["http://127.0.0.1:2380"]}');
 
     expect([answer.status, answer.body]).toEqual([409, '{"message":"etcdserver: peerURL exists"}']);
   });
 
-  it('refuses to remove the only member and says why', async () => {
+  it('rejects the removal of the only member, with a reason', async () => {
     const answer = await exchange(member.url, {
       method: 'DELETE',
       path: `/v2/members/${member.memberId}`,
@@ -84,8 +88,8 @@ describe('the members API', () => {
   });
 });
 
-describe('a cluster without the strict check', () => {
-  it('adds a member that nobody has started: 201, no name, no client URLs', async () => {
+describe('a cluster without --strict-reconfig-check', () => {
+  it('adds an unstarted member with status 201, no name and no client URLs', async () => {
     await using lax = await startSingleMember(['--listen-peer-urls', 'http://127.0.0.1:0']);
     const headers = { 'Content-Type': 'application/json' };
     const path = '/v2/members';

@@ -13,9 +13,9 @@ const profiling = { profiling: true };
 const served = (options: { readonly profiling?: boolean }): ReturnType<typeof serve> =>
   serve({}, undefined, undefined, options);
 
-describe('below /debug/pprof', () => {
+describe('/debug/pprof', () => {
   it.each(['', 'profile?seconds=1', 'heap', 'cmdline'])(
-    '%s is 404 without the flag',
+    'returns 404 for "%s" without -enable-pprof',
     async (name) => {
       await using api = await served({});
 
@@ -25,7 +25,7 @@ describe('below /debug/pprof', () => {
     },
   );
 
-  it('profile is a CPU profile of the time that was asked for', async () => {
+  it('returns a CPU profile of the requested duration', async () => {
     await using api = await served(profiling);
 
     const answer = await get(api.url, '/debug/pprof/profile?seconds=1');
@@ -38,7 +38,7 @@ describe('below /debug/pprof', () => {
     expect(profile.endTime - profile.startTime).toBeGreaterThanOrEqual(900_000);
   });
 
-  it('one is taken at a time, and one whose client has left is given up', async () => {
+  it('runs one profile at a time, and abandons one whose client disconnects', async () => {
     await using api = await served(profiling);
     const long = request(`${api.url}/debug/pprof/profile?seconds=300`);
     long.on('error', () => undefined);
@@ -53,7 +53,7 @@ describe('below /debug/pprof', () => {
         { what, timeoutMs: 30_000, clock: systemClock },
       );
 
-    const refused = await until('a refusal', 500);
+    const refused = await until('a rejection', 500);
     long.destroy();
     const taken = await until('a profile', 200);
 
@@ -70,18 +70,21 @@ describe('below /debug/pprof', () => {
       return serve(backend, undefined, new FakeHasher(), profiling);
     };
 
-    it.each(['', 'profile?seconds=1', 'heap', 'cmdline'])('%s is for no guest', async (name) => {
-      await using api = await guarded();
+    it.each(['', 'profile?seconds=1', 'heap', 'cmdline'])(
+      'rejects a guest\'s request for "%s"',
+      async (name) => {
+        await using api = await guarded();
 
-      expect((await get(api.url, `/debug/pprof/${name}`)).status).toBe(401);
-    });
+        expect((await get(api.url, `/debug/pprof/${name}`)).status).toBe(401);
+      },
+    );
 
     // A heap snapshot takes seconds of CPU time, so it is covered in process/heap-snapshot.test.ts.
     it.each([
       ['', 200],
       ['profile?seconds=0', 400],
       ['cmdline', 200],
-    ])('%s answers root: %d', async (name, status) => {
+    ])('responds to root\'s request for "%s" with %d', async (name, status) => {
       await using api = await guarded();
       const headers = { Authorization: `Basic ${Buffer.from('root:r').toString('base64')}` };
       const path = `/debug/pprof/${name}`;
@@ -93,7 +96,7 @@ describe('below /debug/pprof', () => {
   });
 
   it.each(['0', '-1', '301', '1e2', 'abc', '', '99999999999999999999'])(
-    'profile?seconds=%s is refused',
+    'rejects profile?seconds=%s',
     async (seconds) => {
       await using api = await served(profiling);
 
@@ -113,7 +116,7 @@ describe('below /debug/pprof', () => {
     ['GET', 'cmdline', 200],
     ['POST', 'heap', 405],
     ['DELETE', 'profile', 405],
-  ] as const)('%s %s: %d', async (method, name, status) => {
+  ] as const)('responds to %s "%s" with %d', async (method, name, status) => {
     await using api = await served(profiling);
 
     const answer = await exchange(api.url, { method, path: `/debug/pprof/${name}` });

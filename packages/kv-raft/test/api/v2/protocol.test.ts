@@ -28,66 +28,66 @@ async function raw(bytes: string, until?: string): Promise<string> {
 const put = 'PUT /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n';
 const chunked = `${put}Transfer-Encoding: chunked\r\n\r\n`;
 
-describe('bytes that are no request', () => {
+describe('a malformed request', () => {
   it.each([
-    ['no HTTP at all', 'hello\r\n\r\n'],
-    ['a method with blanks', 'PUT  /v2/keys/smuggled\r\n\r\n'],
+    ['text that is not HTTP', 'hello\r\n\r\n'],
+    ['two spaces after the method', 'PUT  /v2/keys/smuggled\r\n\r\n'],
     ['the first bytes of TLS', '\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03'],
     ['the first bytes of HTTP/2', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'],
     ['another version', 'PUT /v2/keys/smuggled?value=1 HTTP/2.0\r\nHost: a\r\n\r\n'],
-    ['a version that never was', 'PUT /v2/keys/smuggled?value=1 HTTP/1.2\r\nHost: a\r\n\r\n'],
+    ['a nonexistent version', 'PUT /v2/keys/smuggled?value=1 HTTP/1.2\r\nHost: a\r\n\r\n'],
     ['no version', 'PUT /v2/keys/smuggled?value=1\r\nHost: a\r\n\r\n'],
-    ['a method in small letters', 'put /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n\r\n'],
+    ['a lowercase method', 'put /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['no host', 'PUT /v2/keys/smuggled?value=1 HTTP/1.1\r\n\r\n'],
     ['two hosts', `${put}Host: b\r\n\r\n`],
-    ['a blank in the path', 'PUT /v2/keys/smuggled x HTTP/1.1\r\nHost: a\r\n\r\n'],
+    ['a space in the path', 'PUT /v2/keys/smuggled x HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['a tab in the path', 'PUT /v2/keys/smuggled\tx HTTP/1.1\r\nHost: a\r\n\r\n'],
-    ['a zero byte in the path', 'PUT /v2/keys/smuggled\0 HTTP/1.1\r\nHost: a\r\n\r\n'],
-    ['a zero byte in a value', `${put}X: a\0b\r\n\r\n`],
-    ['a zero byte in a name', `${put}X\0: b\r\n\r\n`],
+    ['a NUL byte in the path', 'PUT /v2/keys/smuggled\0 HTTP/1.1\r\nHost: a\r\n\r\n'],
+    ['a NUL byte in a header value', `${put}X: a\0b\r\n\r\n`],
+    ['a NUL byte in a header name', `${put}X\0: b\r\n\r\n`],
     ['a header without a name', `${put}: x\r\n\r\n`],
-    ['a blank before the colon', `${put}Content-Length : 0\r\n\r\n`],
+    ['a space before the colon', `${put}Content-Length : 0\r\n\r\n`],
     ['a folded header', `${put}X: a\r\n b\r\n\r\n`],
     ['lines that end in LF', put.replaceAll('\r\n', '\n') + '\n'],
-    ['a CR alone', `${put}X: a\rContent-Length: 0\r\n\r\n`],
+    ['a bare CR', `${put}X: a\rContent-Length: 0\r\n\r\n`],
     [
-      'a length and chunks',
+      'both Content-Length and chunked encoding',
       `${put}Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n`,
     ],
     ['two lengths', `${put}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`],
     ['two equal lengths', `${put}Content-Length: 1\r\nContent-Length: 1\r\n\r\nx`],
     ['a list of lengths', `${put}Content-Length: 1, 1\r\n\r\nx`],
     ['a length with a sign', `${put}Content-Length: +5\r\n\r\nvalue`],
-    ['a length below nought', `${put}Content-Length: -5\r\n\r\nvalue`],
+    ['a negative length', `${put}Content-Length: -5\r\n\r\nvalue`],
     ['a length in hex', `${put}Content-Length: 0x5\r\n\r\nvalue`],
     ['a length beyond 64 bits', `${put}Content-Length: 99999999999999999999\r\n\r\nvalue`],
-    ['a chunk size that is none', `${chunked}zz\r\n`],
-    ['a chunk size below nought', `${chunked}-1\r\n\r\n`],
+    ['an invalid chunk size', `${chunked}zz\r\n`],
+    ['a negative chunk size', `${chunked}-1\r\n\r\n`],
     ['a chunk size beyond 64 bits', `${chunked}fffffffffffffffff\r\n`],
     ['a chunk longer than its size', `${chunked}1\r\naXX0\r\n\r\n`],
     ['chunks that end in LF', `${chunked}1\na\n0\n\n`],
     ['another encoding', `${put}Transfer-Encoding: gzip\r\n\r\n`],
-    ['an encoding behind chunked', `${put}Transfer-Encoding: chunked, gzip\r\n\r\n0\r\n\r\n`],
-    ['an encoding like chunked', `${put}Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n`],
-  ])(
-    '(%s) are answered 400 and the end of the connection, and do nothing',
-    async (_what, bytes) => {
-      const answer = await raw(`${bytes}GET /version HTTP/1.1\r\nHost: a\r\n\r\n`);
+    ['an encoding after chunked', `${put}Transfer-Encoding: chunked, gzip\r\n\r\n0\r\n\r\n`],
+    [
+      'an encoding that only resembles chunked',
+      `${put}Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n`,
+    ],
+  ])('gets 400, closes the connection and has no effect: %s', async (_what, bytes) => {
+    const answer = await raw(`${bytes}GET /version HTTP/1.1\r\nHost: a\r\n\r\n`);
 
-      expect(answer).toMatch(/^HTTP\/1\.1 400 /);
-      expect(answer.split('HTTP/1.1 ')).toHaveLength(2);
-      expect((await get(member.url, '/v2/keys/smuggled')).status).toBe(404);
-    },
-  );
+    expect(answer).toMatch(/^HTTP\/1\.1 400 /);
+    expect(answer.split('HTTP/1.1 ')).toHaveLength(2);
+    expect((await get(member.url, '/v2/keys/smuggled')).status).toBe(404);
+  });
 
-  it('of a tunnel end the connection', async () => {
+  it('closes the connection if it is a CONNECT', async () => {
     const answer = await raw('CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n');
 
     expect(answer).toBe('');
     expect((await get(member.url, '/version')).status).toBe(200);
   });
 
-  it('with a head above 1 MiB are answered 431', async () => {
+  it('gets 431 if its head exceeds 1 MiB', async () => {
     const answer = await raw(
       `GET /v2/keys HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(1_100_000)}\r\n\r\n`,
     );
@@ -97,8 +97,8 @@ describe('bytes that are no request', () => {
   });
 });
 
-describe('requests', () => {
-  it('on one connection without waiting are answered in their order', async () => {
+describe('the HTTP server', () => {
+  it('responds to pipelined requests in order', async () => {
     const putValue = (value: string): string =>
       `PUT /v2/keys/line?value=${value} HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n`;
     const get = 'GET /v2/keys/line HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
@@ -112,7 +112,7 @@ describe('requests', () => {
     expect(values).toEqual(['1', '2', '2']);
   });
 
-  it('that name the whole URL, as to a proxy, are served by their path', async () => {
+  it('routes an absolute URL, as sent to a proxy, by its path', async () => {
     const answer = await exchange(member.url, {
       method: 'GET',
       path: `${member.url}/v2/keys/nothing-here`,
@@ -121,7 +121,7 @@ describe('requests', () => {
     expect([answer.status, parsed(answer).cause]).toEqual([404, '/nothing-here']);
   });
 
-  it('that wait for "100 Continue" get it', async () => {
+  it('sends "100 Continue" to a client that expects it', async () => {
     const answer = await raw(
       'PUT /v2/keys/continue HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\n' +
         `Content-Type: ${formType}\r\nContent-Length: 7\r\n\r\nvalue=1`,
@@ -131,7 +131,7 @@ describe('requests', () => {
     expect(answer).toMatch(/^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 201 /);
   });
 
-  it('whose client has said all get their answers', async () => {
+  it('responds to a client that has half-closed the connection', async () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     let text = '';
     socket.on('data', (chunk: Buffer) => (text += chunk.toString()));
@@ -143,7 +143,7 @@ describe('requests', () => {
     expect(text.match(/^HTTP\/1.1 20./gm)).toEqual(['HTTP/1.1 201', 'HTTP/1.1 200']);
   });
 
-  it('whose client goes away in the middle write nothing, and are no error of the server', async () => {
+  it('writes nothing and logs no error if a client disconnects mid-request', async () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     await once(socket, 'connect');
     socket.write(
@@ -161,8 +161,8 @@ describe('requests', () => {
   });
 });
 
-describe('another origin', () => {
-  it('that is listed may read the answer', async () => {
+describe('CORS', () => {
+  it('allows a listed origin', async () => {
     const headers = { Origin: 'http://also.example' };
     const answer = await exchange(member.url, { method: 'GET', path: '/version', headers });
 
@@ -173,7 +173,7 @@ describe('another origin', () => {
     });
   });
 
-  it('that is not listed is served without leave to read', async () => {
+  it('serves an unlisted origin without CORS headers', async () => {
     const headers = { Origin: 'http://bad.example' };
     const answer = await exchange(member.url, { method: 'GET', path: '/version', headers });
 
@@ -181,7 +181,7 @@ describe('another origin', () => {
     expect(answer.headers['access-control-allow-origin']).toBeUndefined();
   });
 
-  it('is always welcome where "*" is listed', async () => {
+  it('allows any origin if "*" is listed', async () => {
     await using open = await startSingleMember(['--cors', '*']);
 
     const answer = await exchange(open.url, { method: 'OPTIONS', path: '/v2/keys' });
@@ -191,8 +191,8 @@ describe('another origin', () => {
   });
 });
 
-describe('requests behind one that has no answer yet', () => {
-  it('wait for it, up to a thousand; who sends more is hung up on', async () => {
+describe('requests pipelined after a pending one', () => {
+  it('wait for it, and more than 1,000 close the connection', async () => {
     const watch = 'GET /v2/keys/quiet?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
     const next = 'GET /version HTTP/1.1\r\nHost: a\r\n\r\n';
 

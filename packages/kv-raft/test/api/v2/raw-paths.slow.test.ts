@@ -24,7 +24,7 @@ const cookie = 'Cookie: a=b\r\n';
 const ways: readonly (readonly [string, Way])[] = [
   ['the fast path', { scheme: 'http', headers: '', earlier: 0 }],
   ["Node's server", { scheme: 'http', headers: cookie, earlier: 0 }],
-  ["a connection that Node's server has", { scheme: 'http', headers: cookie, earlier: 2 }],
+  ["a connection that Node's server already owns", { scheme: 'http', headers: cookie, earlier: 2 }],
   ['the fast path over TLS', { scheme: 'https', headers: '', earlier: 0 }],
   ["Node's server over TLS", { scheme: 'https', headers: cookie, earlier: 2 }],
 ];
@@ -85,12 +85,12 @@ async function startBoth(): Promise<TestMember & { readonly urlOf: (way: Way) =>
 
 const targets: readonly (readonly [string, Buffer])[] = [
   ['in UTF-8', Buffer.from('/v2/keys/日本/é')],
-  ['that are no UTF-8', Buffer.from('/v2/keys/\xff\xfe', 'latin1')],
+  ['that are not UTF-8', Buffer.from('/v2/keys/\xff\xfe', 'latin1')],
   ['in a query', Buffer.from('/v2/keys/q?x=日本&y=\xff')],
 ];
 
-describe.runIf(opensslFound).each(ways)('raw bytes by %s', (_way, way) => {
-  it('name the same key as their percent-encoded form, in listings and watches too', async () => {
+describe.runIf(opensslFound).each(ways)('raw bytes through %s', (_way, way) => {
+  it('name the same key as their percent-encoded form, also in listings and watches', async () => {
     await using member = await startBoth();
     const raw = Buffer.from('/v2/keys/日本');
     const encoded = `/v2/keys/${encodeURIComponent('日本')}`;
@@ -107,18 +107,21 @@ describe.runIf(opensslFound).each(ways)('raw bytes by %s', (_way, way) => {
     expect(parsed(await watched).node?.key).toBe('/日本');
   });
 
-  it.skipIf(!etcdFound).each(targets)('%s are answered as by etcd', async (_what, target) => {
-    await using member = await startBoth();
-    await using etcd = await startEtcd();
-    const plain = ({ status, body }: Told): Told => {
-      return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
-    };
+  it.skipIf(!etcdFound).each(targets)(
+    '%s get the same response as from etcd',
+    async (_what, target) => {
+      await using member = await startBoth();
+      await using etcd = await startEtcd();
+      const plain = ({ status, body }: Told): Told => {
+        return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
+      };
 
-    for (const method of ['PUT', 'GET']) {
-      const ours = await ask(member.urlOf(way), method, target, way);
-      const theirs = await ask(etcd.url, method, target, way);
+      for (const method of ['PUT', 'GET']) {
+        const ours = await ask(member.urlOf(way), method, target, way);
+        const theirs = await ask(etcd.url, method, target, way);
 
-      expect(plain(ours), method).toEqual(plain(theirs));
-    }
-  });
+        expect(plain(ours), method).toEqual(plain(theirs));
+      }
+    },
+  );
 });

@@ -9,8 +9,8 @@ async function json(path: string): Promise<Record<string, unknown>> {
   return JSON.parse(body) as Record<string, unknown>;
 }
 
-describe('what a member says of itself', () => {
-  it('its version and the cluster’s, with and without a newline as etcd has them', async () => {
+describe('the status endpoints', () => {
+  it('report the versions and health byte for byte as etcd does', async () => {
     const version = await get(member.url, '/version');
     const health = await get(member.url, '/health');
 
@@ -18,7 +18,7 @@ describe('what a member says of itself', () => {
     expect([health.status, health.body]).toEqual([200, '{"health":"true"}']);
   });
 
-  it('its figures, in etcd’s order', async () => {
+  it("report the member's stats in etcd's field order", async () => {
     const self = await json('/v2/stats/self');
 
     expect(Object.keys(self).slice(0, 6)).toEqual([
@@ -35,11 +35,11 @@ describe('what a member says of itself', () => {
     expect(info['uptime']).toMatch(/^(\d+h)?(\d+m)?[\d.]+m?s$/);
   });
 
-  it('its followers: none', async () => {
+  it('report no followers for a single member', async () => {
     expect(await json('/v2/stats/leader')).toEqual({ leader: member.memberId, followers: {} });
   });
 
-  it('what its store has done, in etcd’s order, and counts on', async () => {
+  it("report the store's counters in etcd's order, and keep them up to date", async () => {
     const before = await json('/v2/stats/store');
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/counted?value=1' });
     await exchange(member.url, { method: 'DELETE', path: '/v2/keys/never' });
@@ -67,7 +67,7 @@ describe('what a member says of itself', () => {
     expect(Number(after['deleteFail']) - Number(before['deleteFail'])).toBe(1);
   });
 
-  it('its variables, one entry a line', async () => {
+  it('report the debug variables as JSON', async () => {
     const { body, headers } = await get(member.url, '/debug/vars');
 
     const variables = JSON.parse(body) as Record<string, unknown>;
@@ -87,7 +87,7 @@ describe('what a member says of itself', () => {
     });
   });
 
-  it('its metrics, each with a type', async () => {
+  it('declare a type for every metric', async () => {
     const { body } = await get(member.url, '/metrics');
 
     const samples = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
@@ -98,7 +98,7 @@ describe('what a member says of itself', () => {
     expect(names.filter((name) => !typed.has(name))).toEqual([]);
   });
 
-  it('in its metrics what its disk did, and what its process uses', async () => {
+  it('report disk and process metrics', async () => {
     await form(member.url, 'PUT', '/v2/keys/synced', 'value=1');
 
     const metrics = await metricsOf(member.url);
@@ -113,7 +113,7 @@ describe('what a member says of itself', () => {
     expect(metrics.get(`etcd_server_id{server_id="${member.memberId}"}`)).toBe(1);
   });
 
-  it('in its metrics the requests by method, and how they ended', async () => {
+  it('count requests by method and outcome', async () => {
     const before = await metricsOf(member.url);
 
     await form(member.url, 'PUT', '/v2/keys/counted', 'value=1');
@@ -148,7 +148,7 @@ describe('what a member says of itself', () => {
     );
   });
 
-  it('its log level, and changes it', async () => {
+  it('change the log level', async () => {
     const put = (body: string): Promise<{ status: number }> =>
       exchange(member.url, { method: 'PUT', path: '/config/local/log', body });
 
@@ -160,7 +160,7 @@ describe('what a member says of itself', () => {
 });
 
 describe('the peer port', () => {
-  it('lists the members with decimal ids, for those who join and for proxies', async () => {
+  it('lists the members with decimal IDs, for joining members and proxies', async () => {
     const { body, headers } = await get(member.peerUrl, '/members');
 
     const id = BigInt(`0x${member.memberId}`);
@@ -169,14 +169,14 @@ describe('the peer port', () => {
     expect((await get(member.peerUrl, '/version')).status).toBe(200);
   });
 
-  it('has nothing of the client API, and takes no other method', async () => {
+  it('serves no client API, and accepts only GET', async () => {
     const keys = await get(member.peerUrl, '/v2/keys');
     const post = await exchange(member.peerUrl, { method: 'POST', path: '/members' });
 
     expect([keys.status, post.status]).toEqual([404, 405]);
   });
 
-  it('tells a real etcd that it speaks another protocol, and the log says so once', async () => {
+  it("rejects etcd's peer protocol, and logs one warning", async () => {
     const path = '/raft/stream/message/8e9e05c52164694d';
     const first = await get(member.peerUrl, path);
     await get(member.peerUrl, path);

@@ -53,7 +53,7 @@ async function pieces(url: string, path: string, act: () => void, last: string):
 }
 
 describe('a watch', () => {
-  it('gives what happened in one turn in one piece, in order', async () => {
+  it('sends the events of one event-loop iteration in one chunk, in order', async () => {
     const store = storeWith(0);
     await using served = await serve({ store });
     const changes = Array.from({ length: 300 }, (_unused, i) => i + 1);
@@ -70,7 +70,7 @@ describe('a watch', () => {
     expect(values.map(([, value]) => Number(value))).toEqual(changes);
   });
 
-  it('tells a long past in pieces, at the pace of its reader', async () => {
+  it('replays a long history in bounded chunks', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     for (let i = 1; i <= 900; i += 1) change(store, i, 'v'.repeat(10_000));
     await using served = await serve({ store });
@@ -87,7 +87,7 @@ describe('a watch', () => {
     expect(Math.max(...got.map(({ length }) => length))).toBeLessThan(200_000);
   });
 
-  it('gives an event of the past also when the server stops at that very moment', async () => {
+  it('delivers a past event even if the server stops at the same moment', async () => {
     await using served = await serve({ store: storeWith(3) }, (app) => app.endWatches());
 
     const answer = await get(served.url, '/v2/keys/a?wait=true&waitIndex=2');

@@ -32,7 +32,7 @@ async function lines(response: IncomingMessage, count: number): Promise<V2Answer
 }
 
 describe('a watch', () => {
-  it('answers its head at once, and the event when it comes', async () => {
+  it('sends its response head at once, and the event when it occurs', async () => {
     const response = await watch('/live?wait=true');
     const before = response.headers['x-etcd-index'];
     const put = await form(member.url, 'PUT', '/v2/keys/live', 'value=1');
@@ -44,7 +44,7 @@ describe('a watch', () => {
     expect(answer.body).toBe(put.body);
   });
 
-  it('below a directory hears what happens in it, not beside it, and not what is hidden', async () => {
+  it('on a directory sees its children, but not siblings or hidden keys', async () => {
     const response = await watch('/dir?wait=true&recursive=true');
     await form(member.url, 'PUT', '/v2/keys/dirbeside', 'value=1');
     await form(member.url, 'PUT', '/v2/keys/dir/_hidden', 'value=2');
@@ -55,7 +55,7 @@ describe('a watch', () => {
     expect(event.node?.key).toBe('/dir/shown');
   });
 
-  it('from an index that has passed is answered from history, from a future one it waits', async () => {
+  it('replays history for a past index, and waits for a future one', async () => {
     const put = await form(member.url, 'PUT', '/v2/keys/past', 'value=1');
     const index = parsed(put).node!.modifiedIndex!;
     const future = await watch(`/past?wait=true&waitIndex=${index + 2}`);
@@ -68,7 +68,7 @@ describe('a watch', () => {
     expect(parsed(await finish(future)).node?.value).toBe('3');
   });
 
-  it('as a stream replays what has passed and goes on without a gap', async () => {
+  it('in stream mode replays past events and continues without a gap', async () => {
     const first = await form(member.url, 'PUT', '/v2/keys/stream', 'value=1');
     await form(member.url, 'PUT', '/v2/keys/stream', 'value=2');
     const index = parsed(first).node!.modifiedIndex!;
@@ -81,7 +81,7 @@ describe('a watch', () => {
     expect(events.map((event) => event.node?.value)).toEqual(['1', '2', '3']);
   });
 
-  it('hears that its key expired, with the old value in prevNode', async () => {
+  it('reports an expiry, with the old value in prevNode', async () => {
     await form(member.url, 'PUT', '/v2/keys/expiring?ttl=1', 'value=1');
     const response = await watch('/expiring?wait=true');
 
@@ -92,7 +92,7 @@ describe('a watch', () => {
     expect(event.prevNode?.value).toBe('1');
   });
 
-  it('of an index that history has forgotten is refused with 401', async () => {
+  it('fails with error 401 if its index has left the history', async () => {
     const put = await form(member.url, 'PUT', '/v2/keys/old', 'value=0');
     const index = parsed(put).node!.modifiedIndex!;
     for (let i = 0; i < 1_050; i += 50) {
@@ -110,7 +110,7 @@ describe('a watch', () => {
     expect(cause).toBe(`the requested history has been cleared [${now! - 999}/${index}]`);
   });
 
-  it('looks back further with -watch-history', async () => {
+  it('reaches further back with -watch-history', async () => {
     await using longer = await startSingleMember(['-watch-history=3000']);
     const put = await form(longer.url, 'PUT', '/v2/keys/quiet', 'value=0');
     const index = parsed(put).node!.modifiedIndex!;
@@ -127,9 +127,9 @@ describe('a watch', () => {
   });
 
   it.each([
-    ['ends its connection', (response: IncomingMessage) => response.destroy()],
-    ['resets it', ({ socket }: IncomingMessage) => socket.resetAndDestroy()],
-  ])('whose client %s is forgotten', async (_how, leave) => {
+    ['closes the connection', (response: IncomingMessage) => response.destroy()],
+    ['resets the connection', ({ socket }: IncomingMessage) => socket.resetAndDestroy()],
+  ])('is removed when its client %s', async (_how, leave) => {
     const before = await watchers();
     const open = await Promise.all([
       watch('/gone?wait=true'),
@@ -145,14 +145,14 @@ describe('a watch', () => {
     }
 
     const after = await poll(async () => ((await watchers()) === before ? before : undefined), {
-      what: 'the end of the watches',
+      what: 'the watches to be removed',
       timeoutMs: 15_000,
       clock: systemClock,
     });
     expect([during, after]).toEqual([before + 4, before]);
   });
 
-  it('that reads too slowly is ended instead of filling the memory', async () => {
+  it('is closed if its client reads too slowly, to bound memory', async () => {
     const response = await watch('/slow?wait=true&stream=true');
     response.pause();
     const value = 'x'.repeat(2_000_000);
@@ -164,7 +164,7 @@ describe('a watch', () => {
         await form(member.url, 'PUT', '/v2/keys/slow', `value=${value}`);
         return (await watchers()) < before ? true : undefined;
       },
-      { what: 'the end of the slow watch', timeoutMs: 18_000, clock: systemClock },
+      { what: 'the slow watch to be closed', timeoutMs: 18_000, clock: systemClock },
     );
 
     response.on('error', () => undefined);
@@ -174,8 +174,8 @@ describe('a watch', () => {
   });
 });
 
-describe('many watches', () => {
-  it('end with an empty body with the quick failover, so that clients come back', async () => {
+describe('open watches', () => {
+  it('end with an empty body on shutdown with quick failover, so that clients reconnect', async () => {
     const stopping = await startSingleMember(['--failover=quick']);
     const response = await open(stopping.url, { method: 'GET', path: '/v2/keys/x?wait=true' });
 
@@ -184,7 +184,7 @@ describe('many watches', () => {
     expect((await finish(response)).body).toBe('');
   });
 
-  it('hundreds of them get one event each, in order', async () => {
+  it('all get the same event, even if there are hundreds', async () => {
     const open = await Promise.all(
       Array.from({ length: 600 }, () => watch('/fan?wait=true&recursive=true')),
     );

@@ -8,7 +8,7 @@ import { sharedMember } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
 describe('a token', () => {
-  it('ends when nobody has used it for its time, or its user has to log in again', async () => {
+  it("expires when unused for its TTL, or when its user's tokens are invalidated", async () => {
     const clock = new ManualClock();
     const tokens = new Tokens(clock, 10);
     tokens.add('t', 'ann');
@@ -25,7 +25,7 @@ describe('a token', () => {
   });
 });
 
-describe('with users', () => {
+describe('with auth enabled', () => {
   const member = sharedMember(['--enable-v2', '--bcrypt-cost', '4'], etcd);
   let client: V3Client;
   const tokens = { nobody: {}, root: {}, ann: {} };
@@ -53,7 +53,7 @@ describe('with users', () => {
   });
   afterAll(() => client[Symbol.dispose]());
 
-  it('shows that the role root may do everything, whatever was granted to it', async () => {
+  it('reports full access for the root role, regardless of its grants', async () => {
     await client.call('roleAdd', { name: 'root' }, tokens.root);
     const { perm } = await client.call('roleGet', { role: 'root' }, tokens.root);
 
@@ -83,19 +83,23 @@ describe('with users', () => {
     ['a hash', 'root', (by) => client.call('hashKv', {}, by)],
     ['defragmentation', 'root', (by) => client.call('defragment', {}, by)],
     ['a snapshot', 'root', snapshot],
-    ['the end of an alarm', 'root', (by) => client.call('alarm', deactivate, by)],
+    ['disarming an alarm', 'root', (by) => client.call('alarm', deactivate, by)],
     ['AuthStatus', 'root', (by) => client.call('authStatus', {}, by)],
-    ['keys of a lease', 'root', (by) => client.call('leaseTimeToLive', { id: 7n, keys: true }, by)],
-    ['renewal of a lease', 'root', (by) => keepAlive(7n, by)],
-    ['the list of leases', 'root', (by) => client.call('leaseLeases', {}, by)],
-    ['the alarms', 'user', (by) => client.call('alarm', {}, by)],
+    [
+      'listing the keys of an inaccessible lease',
+      'root',
+      (by) => client.call('leaseTimeToLive', { id: 7n, keys: true }, by),
+    ],
+    ['renewing an inaccessible lease', 'root', (by) => keepAlive(7n, by)],
+    ['listing leases', 'root', (by) => client.call('leaseLeases', {}, by)],
+    ['listing alarms', 'user', (by) => client.call('alarm', {}, by)],
     ['the status', 'user', (by) => client.call('status', {}, by)],
-    ['the members', 'user', (by) => client.call('memberList', {}, by)],
-    ['a lease', 'user', (by) => client.call('leaseGrant', { ttl: 60 }, by)],
-    ['renewal of their lease', 'user', (by) => keepAlive(8n, by)],
-    ['the time of a lease', 'user', (by) => client.call('leaseTimeToLive', { id: 7n }, by)],
+    ['listing members', 'user', (by) => client.call('memberList', {}, by)],
+    ['granting a lease', 'user', (by) => client.call('leaseGrant', { ttl: 60 }, by)],
+    ['renewing an accessible lease', 'user', (by) => keepAlive(8n, by)],
+    ['reading the TTL of a lease', 'user', (by) => client.call('leaseTimeToLive', { id: 7n }, by)],
   ];
-  it.each(calls)('%s is for %s', async (_what, whom, call) => {
+  it.each(calls)('restricts %s to the %s level', async (_what, whom, call) => {
     const told = (by: Record<string, string>): Promise<unknown> =>
       call(by).then(
         () => 'done',
@@ -116,23 +120,26 @@ describe('with users', () => {
     ['ann', 'c', 'PermissionDenied desc = etcdserver: permission denied'],
     ['stranger', 'c', 'Unauthenticated desc = etcdserver: invalid auth token'],
     ['ann', 'a', undefined],
-  ] as const)('a watch of %s on %s is told why it is refused', async (who, key, reason) => {
-    const stream = client.open('watch', who === 'stranger' ? { token: 'x' } : tokens[who]);
-    stream.send({ createRequest: { key } });
+  ] as const)(
+    'accepts a watch by %s on %s, or cancels it with the reason',
+    async (who, key, reason) => {
+      const stream = client.open('watch', who === 'stranger' ? { token: 'x' } : tokens[who]);
+      stream.send({ createRequest: { key } });
 
-    const told = await stream.next();
-    stream.raw.close();
+      const told = await stream.next();
+      stream.raw.close();
 
-    const refused = reason !== undefined;
-    expect(told).toMatchObject({
-      created: true,
-      canceled: refused,
-      watchId: refused ? -1 : 0,
-      cancelReason: refused ? `rpc error: code = ${reason}` : '',
-    });
-  });
+      const refused = reason !== undefined;
+      expect(told).toMatchObject({
+        created: true,
+        canceled: refused,
+        watchId: refused ? -1 : 0,
+        cancelReason: refused ? `rpc error: code = ${reason}` : '',
+      });
+    },
+  );
 
-  it('a lock whose queue the user may not read gets no place in it', async () => {
+  it("does not enqueue a user who may not read the lock's queue", async () => {
     const refused = client.call('lock', { name: 'lock', lease: 8n }, tokens.ann);
 
     await expect(refused).rejects.toThrow('etcdserver: permission denied');
@@ -140,7 +147,7 @@ describe('with users', () => {
     expect((await client.call('range', queue, tokens.root)).kvs).toEqual([]);
   });
 
-  it('takes a token as OAuth writes it', async () => {
+  it('accepts a Bearer token in the authorization metadata', async () => {
     const { token } = tokens.ann as { token: string };
 
     const { kvs } = await client.call('range', { key: 'a' }, { authorization: `Bearer ${token}` });
@@ -148,7 +155,7 @@ describe('with users', () => {
     expect(kvs).toHaveLength(1);
   });
 
-  it('refuses a right for nothing, and a password that bcrypt would cut', async () => {
+  it('rejects a missing permission, and a password that bcrypt would truncate', async () => {
     const failureOf = (call: Promise<unknown>): Promise<unknown> =>
       call.catch((why: unknown) => why);
     const long = { name: 'long', password: 'x'.repeat(73) };

@@ -49,7 +49,7 @@ class MinuteHistory {
   }
 }
 
-it('drops every hour what is older than two hours, the first time after two hours', async () => {
+it('compacts hourly with a two-hour retention, starting after two hours', async () => {
   const history = new MinuteHistory({ mode: 'periodic', periodMs: 120 * minuteMs });
 
   await history.pass(250);
@@ -62,7 +62,7 @@ it('drops every hour what is older than two hours, the first time after two hour
   ]);
 });
 
-it('drops every ten minutes what is older than ten minutes', async () => {
+it('compacts every ten minutes with a ten-minute retention', async () => {
   const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
 
   await history.pass(30);
@@ -74,7 +74,7 @@ it('drops every ten minutes what is older than ten minutes', async () => {
   ]);
 });
 
-it('tries again after a tenth of the time when it came to nothing', async () => {
+it('retries a failed compaction after a tenth of the period', async () => {
   const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
   history.failure = refusal('timedOut');
   await history.pass(11);
@@ -86,7 +86,7 @@ it('tries again after a tenth of the time when it came to nothing', async () => 
   expect(history.log.lines.filter(({ level }) => level === 'warn')).toHaveLength(2);
 });
 
-it('leaves it to the leader, and knows the old revisions when it comes to lead', async () => {
+it('compacts only as the leader, using the revisions that it sampled as a follower', async () => {
   const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
   history.isLed = false;
   await history.pass(35);
@@ -97,7 +97,7 @@ it('leaves it to the leader, and knows the old revisions when it comes to lead',
   expect(history.compacted).toEqual([[36, 26]]);
 });
 
-it('keeps a number of revisions, with a look every five minutes', async () => {
+it('retains a fixed number of revisions, checking every five minutes', async () => {
   const history = new MinuteHistory({ mode: 'revision', revisions: 8 });
 
   await history.pass(16);
@@ -108,7 +108,7 @@ it('keeps a number of revisions, with a look every five minutes', async () => {
   ]);
 });
 
-it('counts from what there is when the log of the last life has been read', async () => {
+it('starts sampling revisions only after the log has been replayed', async () => {
   const clock = new ManualClock();
   const compacted: number[] = [];
   const { machine, makeApi } = prepareV3({
@@ -138,7 +138,7 @@ it('counts from what there is when the log of the last life has been read', asyn
   expect(compacted).toEqual([4]);
 });
 
-it('goes through the log: all members drop the same', async () => {
+it('compacts through the log, so that all members compact to the same revision', async () => {
   const machines = new Map<string, V3Machine>();
   const members = cluster(['a1', 'b2', 'c3'], {
     makeV3: (id, clock) => {

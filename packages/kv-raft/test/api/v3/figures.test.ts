@@ -20,8 +20,8 @@ async function figures(name: string): Promise<Readonly<Record<string, number>>> 
   return Object.fromEntries(words.map(([labels = '', value]) => [labels, Number(value)] as const));
 }
 
-describe('the figures of the v3 API', () => {
-  it('tell how long changes and readings took, and which of them failed', async () => {
+describe('the v3 metrics', () => {
+  it('record the latency and outcome of writes and reads', async () => {
     await client.call('put', { key: 'a', value: '123' });
     await client.call('put', { key: 'b', lease: 7n }).catch(() => undefined);
     await client.call('txn', { success: [{ requestPut: { key: 'cd', value: '4' } }] });
@@ -43,7 +43,7 @@ describe('the figures of the v3 API', () => {
     expect(await figures('etcd_debugging_mvcc_total_put_size_in_bytes')).toEqual({ '': 7 });
   });
 
-  it('tell of leases, hashes and defragmentations', async () => {
+  it('record leases, hashes and defragmentations', async () => {
     await client.call('leaseGrant', { ttl: 60 });
     await client.call('leaseGrant', { ttl: 100 });
     await client.call('hash', {});
@@ -59,7 +59,7 @@ describe('the figures of the v3 API', () => {
     expect(await figures('etcd_disk_defrag_inflight')).toEqual({ '': 0 });
   });
 
-  it('count requests by the version that the client names, and checks of health', async () => {
+  it('count requests by client API version, and health checks by result', async () => {
     await client.call('status', {}, { 'client-api-version': '3.6' });
     await client.call('status', {}, { 'client-api-version': 'a "new" one' });
     await get(member.url, '/readyz?exclude=linearizable_read&exclude=serializable_read');
@@ -80,7 +80,7 @@ describe('the figures of the v3 API', () => {
     });
   });
 
-  it('tell what is on, who is known, and how often users and roles changed', async () => {
+  it('report feature gates, known peers and the auth revision', async () => {
     expect(await figures('etcd_server_feature_enabled')).toMatchObject({
       '{name="CompactHashCheck",stage="ALPHA"}': 1,
       '{name="InitialCorruptCheck",stage="ALPHA"}': 0,

@@ -19,7 +19,7 @@ const member = sharedMember(['--enable-v3']);
 const generous = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);
 
 describe('the JSON gateway', () => {
-  it('tells the first failure of a stream, whatever comes behind it', async () => {
+  it('reports the first failure of a stream and ignores everything after it', async () => {
     const leaseKeepAlive: Calls['streams']['leaseKeepAlive'] = (client) => ({
       take({ id }) {
         if (id === 1n) client.send({ id });
@@ -53,7 +53,7 @@ describe('the JSON gateway', () => {
     expect(later).toEqual([200, `{"result":{"ID":"1"}}\n${failure}`]);
   });
 
-  it('takes and refuses as large messages as gRPC does', async () => {
+  it('applies the same message size limits as gRPC', async () => {
     const put = async (url: string, bytes: number): Promise<string> => {
       const body = `{"key":"eA==","value":"${Buffer.alloc(bytes).toString('base64')}"}`;
       const answer = await exchange(url, { method: 'POST', path: '/v3/kv/put', body });
@@ -70,7 +70,7 @@ describe('the JSON gateway', () => {
     );
   });
 
-  it('streams to who has sent one request, or none, and refuses what is none', async () => {
+  it('starts a server stream for an empty body, and rejects invalid JSON', async () => {
     const path = '/v3/maintenance/snapshot';
     const whole = await exchange(member.url, { method: 'POST', path });
     const broken = await exchange(member.url, { method: 'POST', path, body: '{"x":}' });
@@ -82,7 +82,7 @@ describe('the JSON gateway', () => {
     ]);
   });
 
-  it('refuses a message of a stream that does not end', async () => {
+  it('rejects a stream message that grows beyond the size limit', async () => {
     const body = `{"create_request":{"key":"${'a'.repeat(5 * 1024 * 1024)}`;
     const answer = await exchange(member.url, { method: 'POST', path: '/v3/watch', body });
 
@@ -93,7 +93,7 @@ describe('the JSON gateway', () => {
   it.each([
     ['a watch', '/v3/watch', '{"create_request":{"key":"bGVmdA=="}}'],
     ['a request for a lock', '/v3/lock/lock', '{"name":"aGVsZA==","lease":"0"}'],
-  ])('lets go of %s whose client says no more', async (_what, path, body) => {
+  ])('ends %s when its client half-closes the connection', async (_what, path, body) => {
     const post = { method: 'POST', path: '/v3/lock/lock', body: '{"name":"aGVsZA==","lease":"0"}' };
     if (path === post.path) await exchange(member.url, post);
     const { hostname, port } = new URL(member.url);
@@ -106,7 +106,7 @@ describe('the JSON gateway', () => {
   });
 
   it.each(['{"create_request":{"key":"bGVmdA==', 'x', ''])(
-    'waits on, like etcd, when %j is all that a watch says',
+    'keeps waiting, like etcd, if a watch sends only %j',
     async (body) => {
       const { hostname, port } = new URL(member.url);
       const socket = connect({ host: hostname, port: Number(port) });
@@ -125,7 +125,7 @@ describe('the JSON gateway', () => {
     },
   );
 
-  it('streams a watch line by line, whatever the end of the body', async () => {
+  it('streams a watch line by line after the request body has ended', async () => {
     const body = '{"create_request":{"key":"bGl2ZQ=="}}';
     const response = await open(member.url, { method: 'POST', path: '/v3/watch', body });
     const lines: string[] = [];

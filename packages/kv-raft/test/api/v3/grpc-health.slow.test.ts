@@ -34,12 +34,12 @@ async function told(url: string): Promise<readonly string[]> {
   return answers;
 }
 
-it('a health check knows the server as a whole, and no other service', async () => {
+it('reports the health of the whole server, and knows no other service', async () => {
   const unknown = '5 unknown service';
   expect(await told(member.url)).toEqual(['0801', '0801', '0801', '0801', unknown, '0803']);
 });
 
-it('a list of health checks has the server alone', async () => {
+it('lists only the server itself', async () => {
   const client = new Client(new URL(member.url).host, credentials.createInsecure());
   const list = await new Promise<Buffer | undefined>((resolve, reject) => {
     client.makeUnaryRequest(`${service}/List`, asIs, asIs, Buffer.alloc(0), (error, answer) =>
@@ -51,7 +51,7 @@ it('a list of health checks has the server alone', async () => {
   expect(list?.toString('hex')).toBe('0a0412020801');
 });
 
-it.runIf(etcdFound)('a health check answers as that of etcd', async () => {
+it.runIf(etcdFound)('responds to health checks like etcd', async () => {
   await using etcd = await startEtcd();
 
   expect(await told(member.url)).toEqual(await told(etcd.url));

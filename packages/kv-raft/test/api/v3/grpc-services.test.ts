@@ -21,13 +21,13 @@ async function failureOf(name: RpcName, bytes: string): Promise<unknown> {
 it.each([
   ['range', 'grpc: error unmarshalling request: unexpected EOF'],
   ['watch', 'grpc: failed to unmarshal the received message: unexpected EOF'],
-] as const)('tells why it cannot read a request for %s', async (name, message) => {
+] as const)('reports why it cannot decode a %s request', async (name, message) => {
   const cutOff = '\0\0\0\0\x03\n\x05a';
 
   expect(await failureOf(name, cutOff)).toEqual(new CallFailure(13, message));
 });
 
-it('does not let a client wait that has asked for nothing', async () => {
+it('fails a server-streaming call that sends no request', async () => {
   const message =
     'cardinality violation: received no request message from non-client-streaming RPC';
 

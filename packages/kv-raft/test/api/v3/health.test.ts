@@ -30,13 +30,13 @@ function memberWith(change: {
 const behind = 'RANGE ERROR:etcdserver: request timed out';
 
 it.each([
-  ['no space', { alarm: alarmKind.noSpace }, '', 'ALARM NOSPACE'],
-  ['no space, which nobody minds', { alarm: alarmKind.noSpace }, 'exclude=NOSPACE', ''],
-  ['broken data', { alarm: alarmKind.corrupt }, 'exclude=NOSPACE', 'ALARM CORRUPT'],
+  ['a NOSPACE alarm', { alarm: alarmKind.noSpace }, '', 'ALARM NOSPACE'],
+  ['an excluded NOSPACE alarm', { alarm: alarmKind.noSpace }, 'exclude=NOSPACE', ''],
+  ['a CORRUPT alarm', { alarm: alarmKind.corrupt }, 'exclude=NOSPACE', 'ALARM CORRUPT'],
   ['no leader', { leaderId: undefined }, '', 'RAFT NO LEADER'],
-  ['no leader, which nobody minds', { leaderId: undefined }, 'serializable=true', ''],
-  ['no majority', { isBehind: true }, '', behind],
-])('/health of a member with %s', async (_trouble, change, query, reason) => {
+  ['no leader, in a serializable check', { leaderId: undefined }, 'serializable=true', ''],
+  ['no quorum', { isBehind: true }, '', behind],
+])('reports /health for a member with %s', async (_trouble, change, query, reason) => {
   const isHealthy = reason === '';
 
   const told = await memberWith(change).answer('/health', query);
@@ -44,7 +44,7 @@ it.each([
   expect(told).toEqual({ isHealthy, body: `{"health":"${isHealthy}","reason":"${reason}"}` });
 });
 
-it('/readyz names the checks that failed, unless they are left out', async () => {
+it('lists the failed checks in /readyz, except excluded ones', async () => {
   const health = memberWith({ alarm: alarmKind.corrupt, isBehind: true });
 
   const told = await health.answer('/readyz', 'exclude=data_corruption');
@@ -62,7 +62,7 @@ it('/readyz names the checks that failed, unless they are left out', async () =>
   expect(await health.answer('/livez', '')).toEqual({ isHealthy: true, body: 'ok\n' });
 });
 
-it('/readyz fails at a learner, which is healthy all the same', async () => {
+it('reports a learner as healthy but not ready', async () => {
   const health = memberWith({ isLearner: true });
 
   const body = '[-]non_learner failed: not supported for learner\n';

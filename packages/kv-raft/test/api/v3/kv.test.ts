@@ -16,15 +16,15 @@ afterAll(() => client[Symbol.dispose]());
 
 async function refusalOf(call: Promise<unknown>): Promise<unknown> {
   const error = await call.then(
-    () => 'no refusal',
+    () => 'no error',
     (refused: unknown) => refused,
   );
   if (!(error instanceof Error) || !('code' in error)) return error;
   return [error.code, error.message];
 }
 
-describe('keys over gRPC', () => {
-  it('are put, read, compared and deleted, each answer with who gave it', async () => {
+describe('the KV service', () => {
+  it('puts, reads, compares and deletes keys, and identifies the member in each header', async () => {
     const put = await client.call('put', { key: 'a', value: '1' });
     const { revision } = put.header!;
     const read = await client.call('range', { key: 'a' });
@@ -53,7 +53,7 @@ describe('keys over gRPC', () => {
     ]);
   });
 
-  it('are read by a transaction without an entry in the log', async () => {
+  it('runs a read-only transaction without a log entry', async () => {
     const indexOf = async (): Promise<number> =>
       Number((await get(member.url, '/v2/keys')).headers['x-raft-index']);
     const before = await indexOf();
@@ -76,17 +76,17 @@ describe('keys over gRPC', () => {
       [3, 'etcdserver: invalid sort option'],
     ],
     [
-      'a revision to come',
+      'a future revision',
       () => client.call('range', { key: 'a', revision: 1_000 }),
       [11, 'etcdserver: mvcc: required revision is a future revision'],
     ],
     [
-      'a lease that there is not',
+      'an unknown lease',
       () => client.call('put', { key: 'a', lease: 7n }),
       [5, 'etcdserver: requested lease not found'],
     ],
     [
-      'one key twice',
+      'a duplicate key in a transaction',
       () => {
         const requestPut = { key: 'a' };
         return client.call('txn', { success: [{ requestPut }, { requestPut }] });
@@ -98,11 +98,11 @@ describe('keys over gRPC', () => {
       () => client.call('put', { key: 'a', value: tooLarge }),
       [3, 'etcdserver: request is too large'],
     ],
-  ])('refuses %s', async (_what, call, expected) => {
+  ])('rejects %s', async (_what, call, expected) => {
     expect(await refusalOf(call())).toEqual(expected);
   });
 
-  it('have nothing to do with those of v2', async () => {
+  it('keeps v3 keys separate from v2 keys', async () => {
     await form(member.url, 'PUT', '/v2/keys/both', 'value=2');
     const { revision } = (await client.call('put', { key: '/both', value: '3' })).header!;
 
@@ -118,7 +118,7 @@ describe('keys over gRPC', () => {
 });
 
 describe('the client port', () => {
-  it('knows HTTP/2 by its first bytes, however they come', async () => {
+  it('detects the HTTP/2 preface even if it arrives in fragments', async () => {
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port), noDelay: true });
     // An empty SETTINGS frame follows the preface.
@@ -134,7 +134,7 @@ describe('the client port', () => {
     expect(answer[3]).toBe(4);
   });
 
-  it('gives other methods that begin alike to HTTP/1.1', async () => {
+  it('passes methods that start like the preface to HTTP/1.1', async () => {
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port) });
     socket.end('PROPFIND /v2/keys HTTP/1.1\r\nHost: a\r\n\r\n');

@@ -62,7 +62,7 @@ class LeasingCluster {
   /** Advances the clock in small steps, so that the members' timers fire in order. */
   async pass(ms: number): Promise<void> {
     const end = this.cluster.clock.now() + ms;
-    await this.cluster.until('the time', () =>
+    await this.cluster.until('the clock to advance', () =>
       this.cluster.clock.now() >= end ? true : undefined,
     );
   }
@@ -83,7 +83,7 @@ const putRangeZeros = {
 };
 
 describe('a lease', () => {
-  it('ends with its keys when its time is over, on all members', async () => {
+  it('expires with its keys on all members', async () => {
     const leasing = new LeasingCluster();
     const leader = await leasing.cluster.leader();
 
@@ -98,7 +98,7 @@ describe('a lease', () => {
   });
 
   it.each<Failover>(['etcd', 'quick'])(
-    'lives on while a client renews it (%s)',
+    'stays alive while a client renews it (%s)',
     async (failover) => {
       const leasing = new LeasingCluster(failover);
       const [follower] = await leasing.cluster.followers();
@@ -116,7 +116,7 @@ describe('a lease', () => {
     },
   );
 
-  it('keeps the time that it has left when another member comes to lead', async () => {
+  it('keeps its remaining TTL across a leader change', async () => {
     const leasing = new LeasingCluster();
     const first = await leasing.cluster.leader();
     await leasing.grant(first.id, 5n, 8);
@@ -132,7 +132,7 @@ describe('a lease', () => {
     expect(leasing.keys(next.id)).toEqual([]);
   });
 
-  it("has its whole time and an election time-out more under a new leader, with etcd's failover", async () => {
+  it("gets its full TTL plus an election timeout under a new leader, with etcd's failover", async () => {
     const leasing = new LeasingCluster('etcd');
     const first = await leasing.cluster.leader();
     await leasing.grant(first.id, 5n, 8);
@@ -152,7 +152,7 @@ describe('a lease', () => {
     expect(leasing.keys(next.id)).toEqual([]);
   });
 
-  it('is not ended by who led before, and did not hear of its renewal', async () => {
+  it('ignores an expiry that was proposed in an earlier term', async () => {
     const leasing = new LeasingCluster();
     const leader = await leasing.cluster.leader();
     const member = leasing.members.get(leader.id)!;
@@ -172,7 +172,7 @@ describe('a lease', () => {
   });
 });
 
-describe("a renewal, with etcd's failover", () => {
+describe("a lease renewal with etcd's failover", () => {
   /** Calls `disruptLeader`, then renews a lease on `renewer`. Returns the TTL or error, and the elapsed time. */
   async function renewedWithout(
     lose: (leasing: LeasingCluster, leader: string) => unknown,
@@ -189,7 +189,7 @@ describe("a renewal, with etcd's failover", () => {
     return [await leasing.cluster.outcome(renewed), leasing.cluster.clock.now() - from];
   }
 
-  it('waits for the next leader when the process of the last one has ended, as does a look at the time', async () => {
+  it('waits for a new leader after the old one exits, as does a TTL query', async () => {
     let looked: Promise<unknown> | undefined;
     const [ttl, ms] = await renewedWithout(async ({ cluster, keepers }, leader) => {
       const [follower] = await cluster.followers();
@@ -203,7 +203,7 @@ describe("a renewal, with etcd's failover", () => {
     await looked;
   });
 
-  it('is asked for again when the connection to the leader was lost and is back', async () => {
+  it('is retried when the connection to the leader is lost and restored', async () => {
     const [ttl, ms] = await renewedWithout(async ({ cluster }, leader) => {
       const [{ server }] = await cluster.followers();
       cluster.network.drops = ({ kind }) => kind === 'propose';
@@ -218,7 +218,7 @@ describe("a renewal, with etcd's failover", () => {
     expect(ms).toBeLessThan(electionMs);
   });
 
-  it('times out when the leader is silent, though another one leads; so does a look at the time', async () => {
+  it('times out if the leader is unresponsive, even after a new election, as does a TTL query', async () => {
     let looked: Promise<unknown> | undefined;
     const [error, ms] = await renewedWithout(async ({ cluster, keepers }, leader) => {
       const [follower] = await cluster.followers();
@@ -234,7 +234,7 @@ describe("a renewal, with etcd's failover", () => {
     expect(ms).toBeGreaterThanOrEqual(7_000);
   });
 
-  it('finds no leader at a member that is cut off', async () => {
+  it('fails with "no leader" on an isolated member', async () => {
     const [error, ms] = await renewedWithout(
       ({ cluster }, leader) => cluster.network.isolate(leader),
       'leader',

@@ -19,13 +19,13 @@ const queued = (name: string, count: number): Promise<true> =>
       const { kvs } = await client.call('range', { key: `${name}/`, rangeEnd: `${name}0` });
       return kvs.length === count ? true : undefined;
     },
-    { what: `${count} in the queue`, timeoutMs: 20_000, clock: systemClock },
+    { what: `${count} entries in the queue`, timeoutMs: 20_000, clock: systemClock },
   );
 
 const failureOf = (call: Promise<unknown>): Promise<unknown> => call.catch((why: unknown) => why);
 
 describe('a lock', () => {
-  it('goes from one to the next, in the order in which they came', async () => {
+  it('is granted in request order', async () => {
     const held: bigint[] = [];
     const take = async (lease: bigint): Promise<string> => {
       const { key } = await client.call('lock', { name: 'l', lease });
@@ -46,7 +46,7 @@ describe('a lock', () => {
     await client.call('unlock', { key: 'l/3' });
   });
 
-  it('is taken twice by one lease, and needs a lease that there is', async () => {
+  it('is reentrant for the same lease, and requires an existing lease', async () => {
     const first = await client.call('lock', { name: 'm', lease: 1n });
     const again = await client.call('lock', { name: 'm', lease: 1n });
     const ofItsOwn = await client.call('lock', { name: 'own' });
@@ -58,7 +58,7 @@ describe('a lock', () => {
     );
   });
 
-  it('is not waited for by those who went away, nor by those whose lease is over', async () => {
+  it('drops waiters that cancel or whose lease ends', async () => {
     await client.call('leaseGrant', { id: 7n, ttl: 900 });
     await client.call('lock', { name: 'w', lease: 1n });
     const gone = client.open('lock');
@@ -78,7 +78,7 @@ describe('a lock', () => {
 });
 
 describe('an election', () => {
-  it('has one leader at a time, whom others can watch', async () => {
+  it('has one leader at a time, which others can observe', async () => {
     const watcher = client.open('observe');
     watcher.send({ name: 'e' });
     watcher.end();
@@ -100,7 +100,7 @@ describe('an election', () => {
     watcher.raw.close();
   });
 
-  it('without candidates has no leader, and nothing is resigned or proclaimed without a key', async () => {
+  it('has no leader without candidates, and needs a leader key to resign or proclaim', async () => {
     const missing = new CallFailure(2, '"leader" field must be provided');
 
     expect(await failureOf(client.call('leader', { name: 'none' }))).toEqual(

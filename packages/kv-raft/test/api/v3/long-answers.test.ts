@@ -31,8 +31,8 @@ const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('b
 const rangeJson = { path: '/v3/kv/range', method: 'POST' };
 const allJson = JSON.stringify({ key: base64(all.key), range_end: base64(all.rangeEnd) });
 
-describe('a long list', () => {
-  it('is the same by gRPC and as JSON, which tells no length', async () => {
+describe('a large range response', () => {
+  it('is the same over gRPC and as chunked JSON', async () => {
     const byGrpc = await client.call('range', all);
     const asJson = await exchange(member.url, { ...rangeJson, body: allJson });
 
@@ -43,7 +43,7 @@ describe('a long list', () => {
     expect(asJson.headers['content-length']).toBeUndefined();
   });
 
-  it('shows its own revision, whatever is written while its client reads', async () => {
+  it('reflects its own revision, regardless of writes while the client reads', async () => {
     const slow = client.open('range');
     slow.raw.pause();
     slow.send(all);
@@ -61,7 +61,7 @@ describe('a long list', () => {
   });
 });
 
-it('an answer that gRPC cannot send is refused before it is made, also as JSON', async () => {
+it('rejects a response that is too large for gRPC before encoding it, also as JSON', async () => {
   const read = { requestRange: { key: 'large' } };
   const reads = { success: Array.from({ length: 2_200 }, () => read) };
   const asJson = await exchange(member.url, {
@@ -78,7 +78,7 @@ it('an answer that gRPC cannot send is refused before it is made, also as JSON',
   expect([asJson.status, JSON.parse(asJson.body)]).toMatchObject([429, { code: 8, message }]);
 });
 
-it('a deletion of thousands of keys reaches watches in one message, or in fragments', async () => {
+it('delivers a deletion of thousands of keys to watches in one message, or in fragments', async () => {
   await putAll();
   const streams = [false, true].map((fragment) => {
     const stream = client.open('watch');

@@ -21,8 +21,8 @@ beforeAll(() => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-describe('the cluster', () => {
-  it('lists its members, without a revision', async () => {
+describe('the Cluster service', () => {
+  it('lists the members, with revision 0 in the header', async () => {
     const list = await client.call('memberList', { linearizable: true });
 
     expect(list.header?.revision).toBe(0);
@@ -39,57 +39,62 @@ describe('the cluster', () => {
 
   it.each([
     [
-      'a URL that is none',
+      'an invalid URL',
       () => client.call('memberAdd', { peerUrls: ['nonsense'] }),
       3,
       'given member URLs are invalid',
     ],
     [
-      'a URL that a member has',
+      'a URL that is already in use',
       () => client.call('memberAdd', { peerUrls: ['http://127.0.0.1:2380'] }),
       9,
       'Peer URLs already exists',
     ],
     [
-      'an update of nobody',
+      'an update of an unknown member',
       () => client.call('memberUpdate', { id: 5n, peerUrls: ['http://a:1'] }),
       5,
       'member not found',
     ],
     [
-      'an update of nobody, whatever the URLs',
+      'an update of an unknown member, before checking its URLs',
       () => client.call('memberUpdate', { id: 5n }),
       5,
       'member not found',
     ],
-    ['to remove nobody', () => client.call('memberRemove', { id: 5n }), 5, 'member not found'],
     [
-      'to promote a voter',
+      'the removal of an unknown member',
+      () => client.call('memberRemove', { id: 5n }),
+      5,
+      'member not found',
+    ],
+    [
+      'the promotion of a voter',
       () => client.call('memberPromote', { id }),
       9,
       'can only promote a learner member',
     ],
     [
-      'an unknown leader',
+      'a leadership transfer to an unknown member',
       () => client.call('moveLeader', { targetId: 5n }),
       9,
       'bad leader transferee',
     ],
     [
-      'users without auth',
+      'a login while auth is disabled',
       () => client.call('authenticate', { name: 'a' }),
       9,
       'authentication is not enabled',
     ],
-  ])('refuses %s', async (_what, call, code, message) => {
+  ])('rejects %s', async (_what, call, code, message) => {
     const error = await call().catch((refusal: unknown) => refusal);
 
     expect(error).toEqual(new CallFailure(code, `etcdserver: ${message}`));
   });
 });
 
-describe('the member', () => {
-  it('tells its state, and takes no keys while there is an alarm for space', async () => {
+describe('the Maintenance service', () => {
+  it('reports the status, and rejects puts while a NOSPACE alarm is active', async () => {
     const alarm = { memberId: id, alarm: alarmKind.noSpace };
     const raised = await client.call('alarm', { ...alarm, action: alarmAction.activate });
     const status = await client.call('status', {});
@@ -111,7 +116,7 @@ describe('the member', () => {
     expect((await client.call('alarm', {})).alarms).toEqual([]);
   });
 
-  it('changes nothing while members may hold different data, and reads on', async () => {
+  it('rejects all changes but serves reads while a CORRUPT alarm is active', async () => {
     const alarm = { memberId: 5n, alarm: alarmKind.corrupt };
     await client.call('alarm', { ...alarm, action: alarmAction.activate });
     const refused = await Promise.allSettled([
@@ -129,7 +134,7 @@ describe('the member', () => {
     expect(refused).toEqual(refused.map(() => ({ status: 'rejected', reason: corrupt })));
   });
 
-  it('has no version to go back to', async () => {
+  it('rejects every downgrade', async () => {
     const ask = (action: number, version = ''): Promise<unknown> =>
       client.call('downgrade', { action, version });
 
@@ -141,7 +146,7 @@ describe('the member', () => {
     expect(await ask(2)).toMatchObject({ version: '3.6' });
   });
 
-  it('hashes all that it has, as HashKV does', async () => {
+  it('returns the same hash from Hash and HashKV', async () => {
     const [{ hash }, kv] = [await client.call('hash', {}), await client.call('hashKv', {})];
 
     expect(hash).toBe(kv.hash);
@@ -149,7 +154,7 @@ describe('the member', () => {
     expect((await client.call('hashKv', { revision: 2 })).hashRevision).toBe(2);
   });
 
-  it('gives its keys as a database of etcd', async () => {
+  it('streams a snapshot as an etcd database', async () => {
     await client.call('leaseGrant', { id: 77n, ttl: 500 });
     const { revision } = (await client.call('put', { key: 'old', value: '1' })).header!;
     await client.call('put', { key: 'gone', value: '2', lease: 77n });

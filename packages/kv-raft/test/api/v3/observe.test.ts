@@ -12,7 +12,7 @@ import { snapshotOf } from '../../support/applying.js';
 import { idleBackend } from '../../support/served-backend.js';
 import { turns } from '../../support/test-cluster.js';
 
-it('hears of new leaders also after a snapshot whose history begins later', async () => {
+it('keeps reporting leaders after installing a snapshot with a compacted history', async () => {
   const clock = new ManualClock();
   const newMachine = () => new V3Machine({ clock, defer: (run) => void setImmediate(run) });
   const [machine, ahead] = [newMachine(), newMachine()];

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { Outbox } from '../../../src/api/v3/outbox.js';
 
-it('a long message that cannot be made ends the stream, and nothing follows it', async () => {
+it('ends the stream and drops queued messages if a large message fails to encode', async () => {
   const steps: string[] = [];
   const put = (message: string): boolean | Promise<boolean> => {
     steps.push(message);
-    return message === 'long' ? Promise.reject(new Error('not made')) : true;
+    return message === 'long' ? Promise.reject(new Error('cannot encode')) : true;
   };
   const outbox = new Outbox(
     put,
@@ -15,7 +15,7 @@ it('a long message that cannot be made ends the stream, and nothing follows it',
   );
 
   outbox.send('long');
-  outbox.send('behind it');
+  outbox.send('queued');
   await new Promise((resolve) => setImmediate(resolve));
 
   expect(steps).toEqual(['long', 'ended']);

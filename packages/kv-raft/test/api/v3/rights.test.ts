@@ -66,7 +66,7 @@ const compaction = compactionRequest.encode({ revision: 2 });
 
 describe('a user who has lost the root role', () => {
   it.each([true, false])(
-    'changes nothing through a member that is behind (auth %s)',
+    'cannot change anything through a lagging member (auth enabled there: %s)',
     async (on) => {
       const { stale, agreed, removed } = pair();
       // The member may not even know yet that auth is enabled.
@@ -92,7 +92,7 @@ describe('a user who has lost the root role', () => {
   );
 });
 
-it('a list that waits for its first turn is judged when that comes', async () => {
+it("checks a queued range's permissions when it starts to run", async () => {
   const { stale } = pair();
   const { auth, store } = stale.machine;
   auth.enable();
@@ -111,7 +111,7 @@ it('a list that waits for its first turn is judged when that comes', async () =>
   expect(told).toEqual([6_000, 'etcdserver: permission denied']);
 });
 
-it('members compact and raise alarms by themselves, whoever may do that', async () => {
+it('lets members compact and raise alarms on their own, without credentials', async () => {
   const { stale, agreed } = pair();
   agreed.auth.enable();
 

@@ -8,7 +8,7 @@ import { finish, open } from '../../support/exchange.js';
 import { singleMemberWords, start, temporaryDirectory } from '../../support/member.js';
 import { CallFailure, V3Client } from '../../support/v3-client.js';
 
-it('holds no connection of a peer that came while it started, so that it can stop', async () => {
+it('can stop after peers connected during its startup', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const listen = ['--listen-peer-urls', `http://127.0.0.1:${port}`, '--enable-v3'];
@@ -31,7 +31,7 @@ it('holds no connection of a peer that came while it started, so that it can sto
   for (const socket of sockets) socket.destroy();
 });
 
-it('tells clients that renew leases when it stops, and does not wait for them', async () => {
+it('fails keep-alive streams on shutdown instead of waiting for them', async () => {
   await using directory = await temporaryDirectory();
   const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
   const started = await start(words);
@@ -46,7 +46,7 @@ it('tells clients that renew leases when it stops, and does not wait for them', 
   expect(end).toEqual({ status: 'rejected', reason });
 });
 
-it('is not kept from its end by clients that connect again and again', async () => {
+it('stops promptly even if clients keep reconnecting', async () => {
   await using directory = await temporaryDirectory();
   const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
   const started = await start(words);
@@ -72,7 +72,7 @@ it('is not kept from its end by clients that connect again and again', async () 
   await Promise.all(clients);
 });
 
-it("ends calls that last longer than it waits without a word when it stops with etcd's failover", async () => {
+it("drops open calls without an error after the grace period, with etcd's failover", async () => {
   await using directory = await temporaryDirectory();
   const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=etcd'];
   const started = await start(words);
@@ -98,7 +98,7 @@ it("ends calls that last longer than it waits without a word when it stops with 
   expect(await ends).toEqual([nothing, nothing, cut]);
 });
 
-it('turns JSON calls away when it stops, in words that say that nothing was taken', async () => {
+it('rejects JSON calls during shutdown with an error that shows they were not executed', async () => {
   await using directory = await temporaryDirectory();
   const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
   const started = await start(words);

@@ -26,7 +26,7 @@ function brief(response: WatchResponse | undefined): unknown {
 }
 
 describe('a watch', () => {
-  it('is told of what changes, with the keys before, until it is cancelled', async () => {
+  it('reports changes with their previous values until it is canceled', async () => {
     const stream = client.open('watch');
     stream.send({ createRequest: { key: 'w/', rangeEnd: 'w0', prevKv: true } });
     const created = await stream.next();
@@ -50,7 +50,7 @@ describe('a watch', () => {
     expect(brief(cancelled)).toEqual([0, 'canceled']);
   });
 
-  it('begins where it is told to, and says what it cannot do', async () => {
+  it('starts at the requested revision, and explains why it rejects a request', async () => {
     const revision = await put('h', '1');
     await put('h', '2');
     await client.call('compact', { revision });
@@ -81,7 +81,7 @@ describe('a watch', () => {
     ]);
   });
 
-  it('reads on from the log when its reader was slow, and tells progress only then', async () => {
+  it('catches up from history after backpressure, and reports progress only once caught up', async () => {
     const stream = client.open('watch');
     stream.send({ createRequest: { key: 's/', rangeEnd: 's0' } });
     await stream.next();

@@ -9,7 +9,7 @@ import { Tokens } from '../../../../src/api/v3/machine/tokens.js';
 import { anyone } from '../../../support/anyone.js';
 import { idleBackend } from '../../../support/served-backend.js';
 
-it('lets calls and streams wait for what the log has yet to tell, and no others', async () => {
+it('delays calls and streams only for tokens that are ahead of the applied index', async () => {
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
   auth.grantRole('root', 'root');

@@ -58,7 +58,7 @@ function guarded(failover: Failover) {
 const noLeader = { code: 14, message: 'etcdserver: no leader' };
 
 describe("with etcd's failover", () => {
-  it('a call that asks for a leader is refused as soon as there is none, and no other call', () => {
+  it('rejects only the calls that require a leader, as soon as there is none', () => {
     const { ask, open, lose } = guarded('etcd');
 
     expect(ask(asking)).toEqual({ count: 1 });
@@ -70,7 +70,7 @@ describe("with etcd's failover", () => {
     expect(open(anyone)).toBeDefined();
   });
 
-  it('a stream that asks for a leader ends after three election time-outs without one', async () => {
+  it('ends a stream that requires a leader after three election timeouts without one', async () => {
     const { clock, closed, errors, lose, open } = guarded('etcd');
     open(asking);
     open(anyone);
@@ -85,7 +85,7 @@ describe("with etcd's failover", () => {
     expect(closed).toEqual(['watch']);
   });
 
-  it('a stream stays open when a leader comes back before, or when it has ended by itself', async () => {
+  it('does not fail a stream if a leader returns in time, or if the stream has already ended', async () => {
     const { clock, errors, find, lose, open } = guarded('etcd');
     open(asking);
     open(asking).closed?.();
@@ -105,7 +105,7 @@ describe("with etcd's failover", () => {
   });
 });
 
-it('with the quick failover an election alone refuses nothing, and streams stay', async () => {
+it('with quick failover, rejects calls only after a long outage, and leaves streams open', async () => {
   const { ask, clock, errors, lose, open } = guarded('quick');
   open(asking);
 

@@ -5,7 +5,7 @@ import { anyone } from '../../../support/anyone.js';
 
 type Parts = Parameters<typeof keepAliveCall>;
 
-it('names a revision from before the renewal, at which the lease lived', async () => {
+it('reports a revision from before the renewal, at which the lease still existed', async () => {
   const store = { revision: 7 };
   const member: unknown = {
     machine: { store, access: { refusalOfLease: () => undefined } },

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { StoreTimes, logOfSlow } from '../../../../src/api/v3/calls/store-times.js';
 import { commandType } from '../../../../src/api/v3/machine/commands.js';
 
-it('all that is slow is counted, and one line a second tells of it', async () => {
+it('counts every slow request, and logs at most one line per second', async () => {
   const clock = new ManualClock();
   const log = new RecordingLog();
   const times = new StoreTimes(clock, 100);

@@ -9,7 +9,7 @@ import type { Backend, ProposalOutcome } from '../../../../src/member/backend.js
 import type { V3Command } from '../../../../src/disk/request-codec.js';
 import { anyone } from '../../../support/anyone.js';
 
-it('a write that has to wait for the members is the same afterwards, whatever its buffer holds', async () => {
+it('retries a write with its original bytes, even if the caller has reused the buffer', async () => {
   const clock = new ManualClock();
   const machine = new V3Machine({ clock, defer: (run) => void setImmediate(run) });
   const proposed: string[] = [];

@@ -64,13 +64,13 @@ function watched(size: number, leaderId: string | undefined, failover: Failover 
   return { clock, machine, reader, stream, watch, watches, askProgress };
 }
 
-describe('a stream of watches', () => {
-  it('ends when there was no leader for three election time-outs, in words that let clients go on', async () => {
+describe('a watch stream', () => {
+  it('ends with a retryable error after three election timeouts without a leader', async () => {
     const { clock, reader, watch, watches } = watched(3, undefined);
     watch('a', false);
     const waiting: unknown[] = [];
     watches.join({ fail: (error) => waiting.push(error) });
-    watches.join({ fail: () => expect.fail('it has left') })();
+    watches.join({ fail: () => expect.fail('the waiter was unregistered') })();
 
     await clock.advance(3_000);
     const before = reader.errors.length;
@@ -81,7 +81,7 @@ describe('a stream of watches', () => {
     expect(waiting).toEqual(reader.errors);
   });
 
-  it('ends at once when a client opens it while the member stops', async () => {
+  it('ends at once if it is opened while the member is stopping', async () => {
     const { reader, watches } = watched(1, 'a1');
     watches.close();
     watches.open(reader, anyone);
@@ -94,7 +94,7 @@ describe('a stream of watches', () => {
     expect(watches.figures.streams).toBe(0);
   });
 
-  it("stays where there is no other member, or a leader, and with etcd's failover always", async () => {
+  it("stays open on a single member, with a leader, or with etcd's failover", async () => {
     const alone = watched(1, undefined);
     const led = watched(3, 'b2');
     const asWithEtcd = watched(3, undefined, 'etcd');
@@ -107,7 +107,7 @@ describe('a stream of watches', () => {
     expect(all).toEqual([]);
   });
 
-  it('tells a quiet watch how far it is, if that asked for it', async () => {
+  it('sends progress notifications only to idle watches that requested them', async () => {
     const { clock, machine, reader, watch } = watched(1, 'a1');
     const put = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false, value: '' };
     watch('busy', true);
@@ -121,7 +121,7 @@ describe('a stream of watches', () => {
     expect(reader.told).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
   });
 
-  it('tells a watch that begins in the future nothing until its revision is there', async () => {
+  it('sends no progress for a future start revision until the store reaches it', async () => {
     const { clock, machine, reader, watch, askProgress } = watched(1, 'a1');
     const put = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false, value: '' };
     watch('quiet', true, 2);
@@ -142,7 +142,7 @@ describe('a stream of watches', () => {
     ]);
   });
 
-  it('counts the events that its client has, and those that wait for it', () => {
+  it('counts the events that are queued by backpressure', () => {
     const { machine, reader, stream, watch, watches } = watched(1, 'a1');
     watch('a', false, 0, { rangeEnd: 'z', fragment: true });
     const zero = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };

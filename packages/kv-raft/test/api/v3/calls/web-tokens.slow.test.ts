@@ -63,7 +63,7 @@ const ann = { name: 'ann', revision: 7 };
 describe.each(signMethods)('a token signed with %s', (method) => {
   const words = `sign-method=${method},${optionsFor(method)},ttl=10m`;
 
-  it('is taken by every member with the key for its time, and by no other', async () => {
+  it('is accepted only with the right key, and only until it expires', async () => {
     const clock = new ManualClock();
     const [one, other] = [tokensOf(words, clock), tokensOf(words, clock)];
     const strangerKeys = method.startsWith('HS') ? `priv-key=${write('s2', 'x')}` : otherRsa.both;
@@ -83,7 +83,7 @@ describe.each(signMethods)('a token signed with %s', (method) => {
   });
 });
 
-it('a token names its method, and a public key is no secret to sign with', () => {
+it('rejects unsigned, malformed and algorithm-confusion tokens', () => {
   const tokens = tokensOf(`sign-method=RS256,${rsa.both}`);
   const encode = (value: object): string =>
     Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -97,7 +97,7 @@ it('a token names its method, and a public key is no secret to sign with', () =>
   }
 });
 
-it('a member that knows less of the users than a token waits for the log', async () => {
+it('catches up with the log if a token has a newer auth revision', async () => {
   const webTokens = tokensOf(`sign-method=HS256,${shared}`);
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
@@ -124,7 +124,7 @@ it('a member that knows less of the users than a token waits for the log', async
   ]);
 });
 
-it('a password that is changed while it is compared gives no token', async () => {
+it('issues no token if the password changes during verification', async () => {
   const clock = new ManualClock();
   const machine = new V3Machine({ clock, defer: (run) => run() });
   const { auth } = machine;
@@ -146,7 +146,7 @@ it('a password that is changed while it is compared gives no token', async () =>
   await expect(login).rejects.toThrow('authentication failed');
 });
 
-it('a stream renews leases also when its token is older than the users, with the rights of now', async () => {
+it('keeps renewing leases on a stream after auth changes, using current permissions', async () => {
   const jwt = `--auth-token=jwt,sign-method=HS256,${shared}`;
   await using member = await startSingleMember(['--enable-v2', '--bcrypt-cost=4', jwt], etcd);
   using client = new V3Client(member.url);
@@ -176,7 +176,7 @@ it('a stream renews leases also when its token is older than the users, with the
   await expect(renew()).rejects.toThrow('permission denied');
 });
 
-it('a stream goes on when the time of its token is over', async () => {
+it('keeps a stream authenticated after its token expires', async () => {
   const clock = new ManualClock();
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
@@ -200,7 +200,7 @@ it('a stream goes on when the time of its token is over', async () => {
   expect(callers.askersOf(caller)).toThrow('invalid auth token');
 });
 
-it('a member with the public key alone takes tokens and gives none', () => {
+it('verifies tokens but cannot issue them with only a public key', () => {
   const token = tokensOf(`sign-method=RS256,${rsa.both}`).issue(ann);
   const checking = tokensOf(`sign-method=RS256,${rsa.open}`);
 
@@ -230,13 +230,13 @@ it.each([
     `jwt,sign-method=RS256,${rsa.both.replace(/,.*/, '')},${otherRsa.both.replace(/.*,/, '')}`,
     'match',
   ],
-])('--auth-token=%s ends the start', (text, why) => {
+])('fails to start with --auth-token=%s', (text, why) => {
   const start = (): unknown => new WebTokens(readAuthToken(text)!, new ManualClock());
 
   expect(start).toThrow(why);
 });
 
-it('the error for keys that cannot be used has a code', () => {
+it('reports unusable keys with the code E_AUTH_TOKEN_KEY', () => {
   const start = (): unknown => tokensOf('sign-method=RS256,priv-key=/none');
 
   expect(start).toThrow(expect.objectContaining({ code: 'E_AUTH_TOKEN_KEY' }));
@@ -244,7 +244,7 @@ it('the error for keys that cannot be used has a code', () => {
 
 describe.runIf(etcdFound)('a real etcd with the same keys', () => {
   it.each(['RS256', 'PS512', 'ES256', 'ES512', 'HS384'])(
-    'takes our %s tokens, and we take its',
+    "accepts Corral's %s tokens, and Corral accepts etcd's",
     async (method) => {
       const words = ['--auth-token', `jwt,sign-method=${method},${optionsFor(method)}`];
       await using real = await startEtcd(words);

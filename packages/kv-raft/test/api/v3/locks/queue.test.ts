@@ -38,7 +38,7 @@ async function lockService() {
   return { store, ask };
 }
 
-it('a client that is gone before its key is written holds no lock', async () => {
+it('leaves no lock behind if the client cancels before its key is written', async () => {
   const { store, ask } = await lockService();
   const caller = { ...anyone };
 
@@ -50,7 +50,7 @@ it('a client that is gone before its key is written holds no lock', async () => 
   expect(store.leases()[0]?.keys.size).toBe(0);
 });
 
-it('a client that holds a lock keeps it when it asks again and goes away', async () => {
+it('keeps the lock if its holder requests it again and cancels', async () => {
   const { store, ask } = await lockService();
   await ask(0n, { ...anyone });
   const [lease] = store.leases();

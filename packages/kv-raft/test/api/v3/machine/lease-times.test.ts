@@ -3,7 +3,7 @@ import { ManualClock } from '@corral/kit/testing';
 import { expect, it } from 'vitest';
 import { LeaseTimes } from '../../../../src/api/v3/machine/lease-times.js';
 
-it('a new leader gives more time to leases that it found, and none to those that it granted', async () => {
+it('extends the leases that a new leader inherited, but not those that it granted', async () => {
   const clock = new ManualClock();
   const times = new LeaseTimes(clock);
   times.granted(1n, 10);

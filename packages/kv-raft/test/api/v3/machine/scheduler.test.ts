@@ -22,20 +22,20 @@ function byHand() {
       }
       return name;
     } finally {
-      steps.push(`${name} left`);
+      steps.push(`${name} exited`);
     }
   }
   return { scheduler, turn, steps, work, waiting: () => deferred.length };
 }
 
-it('short work is done at once and is no promise', () => {
+it('returns the result of short work synchronously', () => {
   const { scheduler, work, waiting } = byHand();
 
   expect(scheduler.run(work('a', 1))).toBe('a');
   expect(waiting()).toBe(0);
 });
 
-it('of long works that come in one turn, only the first begins in it', () => {
+it('starts only the first of several long tasks in the current iteration', () => {
   const { scheduler, steps, work } = byHand();
 
   for (const name of ['a', 'b', 'c']) void scheduler.run(work(name, 3));
@@ -43,7 +43,7 @@ it('of long works that come in one turn, only the first begins in it', () => {
   expect(steps).toEqual(['a1']);
 });
 
-it('a turn has one part, whoever waits', async () => {
+it('runs one step per iteration, however many tasks wait', async () => {
   const { scheduler, turn, steps, work, waiting } = byHand();
   const both = Promise.all([scheduler.run(work('a', 3)), scheduler.run(work('b', 3))]);
   const perTurn: number[] = [];
@@ -59,9 +59,9 @@ it('a turn has one part, whoever waits', async () => {
   expect(steps.filter((step) => /\d/.test(step))).toEqual(['a1', 'a2', 'b1', 'b2']);
 });
 
-it('a client that leaves ends its work, and whoever listened before hears it, too', async () => {
+it('abandons the work of a client that cancels, and still calls its earlier listener', async () => {
   const { scheduler, turn, steps, work, waiting } = byHand();
-  const client = { onCancel: () => void steps.push('told') };
+  const client = { onCancel: () => void steps.push('canceled') };
   const answer = Promise.resolve(scheduler.run(work('a', 100), client));
   const refused = expect(answer).rejects.toMatchObject({ code: 1 });
 
@@ -70,13 +70,13 @@ it('a client that leaves ends its work, and whoever listened before hears it, to
   await turn();
 
   await refused;
-  expect(steps).toEqual(['a1', 'a2', 'told', 'a left', 'finished']);
+  expect(steps).toEqual(['a1', 'a2', 'canceled', 'a exited', 'finished']);
   expect(waiting()).toBe(0);
 });
 
-it('work that has to wait is not begun for a client that leaves meanwhile', async () => {
+it('does not start waiting work if its client cancels meanwhile', async () => {
   const { scheduler, steps, work } = byHand();
-  const client = { onCancel: () => void steps.push('told') };
+  const client = { onCancel: () => void steps.push('canceled') };
   const begin = () => scheduler.run(work('a', 1), client);
   let goOn = (): void => undefined;
   const wait = new Promise<void>((resolve) => (goOn = resolve));
@@ -88,6 +88,6 @@ it('work that has to wait is not begun for a client that leaves meanwhile', asyn
   goOn();
 
   await refused;
-  expect(steps).toEqual(['told']);
+  expect(steps).toEqual(['canceled']);
   expect(await scheduler.runBehind(wait, begin, client)).toBe('a');
 });

@@ -38,7 +38,7 @@ async function fileOf(machine: V3Machine): Promise<Buffer> {
   return Buffer.concat([...(await databaseOf(machine, progress, pause)).chunks()]);
 }
 
-it('has all that could be read when it began, whatever is written and compacted meanwhile', async () => {
+it('contains the state from when it started, regardless of later writes and compactions', async () => {
   let disturbed = 0;
   const busy = filled((machine) => {
     disturbed += 1;

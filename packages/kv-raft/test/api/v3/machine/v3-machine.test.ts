@@ -44,8 +44,8 @@ class Log {
   }
 }
 
-describe('the machine of the v3 API', () => {
-  it('has all that it holds in its snapshot, and nothing after an empty one', () => {
+describe('V3Machine', () => {
+  it('restores all its state from a snapshot, and is cleared by an empty one', () => {
     const log = new Log();
     log.run(commandType.userAdd, rpcs.userAdd.request.encode({ name: 'ann' }));
     log.run(commandType.leaseGrant, rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 }));
@@ -70,7 +70,7 @@ describe('the machine of the v3 API', () => {
     expect(auth.userNames()).toEqual([]);
   });
 
-  it('restores a snapshot in parts, between which a member has all that it had before', () => {
+  it('keeps its old state until an incremental restore has finished', () => {
     const make = (value: string, keys: number): { applier: Applier; seen: () => unknown } => {
       const { machine } = new Log();
       const applier = new Applier(nobody, { v3: machine });
@@ -101,7 +101,7 @@ describe('the machine of the v3 API', () => {
     expect(behind.seen()).toEqual(ahead.seen());
   });
 
-  it('holds the space of what was compacted until it is defragmented', async () => {
+  it('counts compacted space until it is defragmented', async () => {
     const { machine, run } = new Log();
     for (const value of ['1', '2', '3']) {
       run(commandType.put, putRequest.encode({ key: 'a', value: value.repeat(10_000) }));
@@ -117,7 +117,7 @@ describe('the machine of the v3 API', () => {
     expect(machine.heldBytes).toBe(machine.store.bytes);
   });
 
-  it('keeps a lease that was renewed behind what the leader had seen, also after a snapshot', () => {
+  it("does not expire a lease that was renewed after the leader's check, even after a snapshot", () => {
     const grant = rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 });
     const log = new Log();
     log.run(commandType.leaseGrant, grant);
@@ -135,7 +135,7 @@ describe('the machine of the v3 API', () => {
     expect(log.machine.store.lease(7n)).toBeUndefined();
   });
 
-  it('frees what a compaction drops, and tells when that is done', async () => {
+  it('resolves freed() once a compaction has removed its revisions', async () => {
     const log = new Log();
     for (let i = 0; i < 20; i += 1) {
       log.run(commandType.put, putRequest.encode({ key: 'a', value: String(i) }));
@@ -148,7 +148,7 @@ describe('the machine of the v3 API', () => {
     expect(log.machine.store.isCompacting).toBe(false);
   });
 
-  it('goes on with a compaction that had to wait for a long command', () => {
+  it('resumes a compaction that was held back by a long command', () => {
     const deferred: (() => void)[] = [];
     const { machine, run } = new Log((later) => deferred.push(later));
     const allDeferred = (): void => {
@@ -169,7 +169,7 @@ describe('the machine of the v3 API', () => {
     expect(machine.store.isCompacting).toBe(false);
   });
 
-  it('goes on after whatever bytes, and accepts none that it cannot read', () => {
+  it('survives arbitrary bytes, and accepts no malformed command', () => {
     const commands = fc.tuple(fc.integer({ min: 1, max: 22 }), fc.uint8Array({ maxLength: 40 }));
     const log = new Log();
     const unreadable = Buffer.from([0x0a, 0x7f]);
@@ -189,7 +189,7 @@ describe('the machine of the v3 API', () => {
     expect(log.accepts(200, Buffer.alloc(0))).toBe(false);
   });
 
-  it('raises and ends alarms that have a name, and no others', () => {
+  it('activates and deactivates only known kinds of alarms', () => {
     const log = new Log();
     const ask = (action: number, alarm: number): unknown =>
       log.run(commandType.alarm, rpcs.alarm.request.encode({ action, memberId: 3n, alarm }));
@@ -207,7 +207,7 @@ describe('the machine of the v3 API', () => {
     expect(ask(alarmAction.deactivate, corrupt.alarm)).toEqual({ ok: true, response: [] });
   });
 
-  it('has no part in a snapshot before it is used, so that older members read that', () => {
+  it('adds no snapshot section until it is used, so that older members can read the snapshot', () => {
     const applier = new Applier(nobody, { v3: new Log().machine });
 
     const first = applier.beginSnapshot().next(1024);
@@ -215,7 +215,7 @@ describe('the machine of the v3 API', () => {
     expect(hasSections(first!)).toBe(false);
   });
 
-  it('stops at commands of a later version', () => {
+  it('throws on a command from a later version', () => {
     expect(() => new Log().run(200, Buffer.alloc(0))).toThrow(/that this version does not support/);
   });
 });

@@ -7,13 +7,13 @@ import { talk, talks } from './talks.js';
 const version = versionOf('etcd');
 // Some 3.5 builds already have that gateway.
 const mayHaveIt = /^3\.[5-9]\./.test(version);
-if (!mayHaveIt) console.log(`etcd is "${version}" here: its WebSockets are not asked`);
+if (!mayHaveIt) console.log(`etcd is "${version}" here: skipping the WebSocket comparison`);
 
-it.runIf(mayHaveIt)('etcd says the same by a WebSocket', async () => {
+it.runIf(mayHaveIt)('gets the same WebSocket responses from etcd', async () => {
   await using etcd = await startEtcd();
   const { headers } = await exchange(etcd.url, { method: 'GET', path: '/v3/none' });
   if (headers['content-type'] !== 'application/json') {
-    console.log(`etcd ${version} has the JSON gateway of 3.4 here: it is not compared`);
+    console.log(`etcd ${version} has the JSON gateway of 3.4 here: skipping the comparison`);
     return;
   }
 

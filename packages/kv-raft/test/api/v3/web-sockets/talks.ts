@@ -20,7 +20,7 @@ const refused = (said: Said, why: string): Turn => [said, `close 1002 ${why}`, '
 export const talks: readonly Talk[] = [
   ['a write', '/v3/kv/put', ['{"key":"YQ==","value":"MQ=="}', 'text {"header":{}}', 'end']],
   ['a read', '/v3/kv/range', [range, found, 'end']],
-  ['a read by its former path', '/v3beta/kv/range', [range, found, 'end']],
+  ['a read through /v3beta', '/v3beta/kv/range', [range, found, 'end']],
   ['another method in the URL', '/v3/kv/range?method=GET', [range, found, 'end']],
   ['a request in several messages', '/v3/kv/range', [''], ['{"key":'], ['"YQ=="}', found, 'end']],
   [
@@ -30,9 +30,9 @@ export const talks: readonly Talk[] = [
     [{ opcode: 9, payload: 'hi' }, 'pong hi'],
     [{ opcode: 0, payload: 'Q=="}' }, found, 'end'],
   ],
-  ['a message of bytes', '/v3/kv/range', [{ opcode: 2, payload: range }, found, 'end']],
+  ['a binary message', '/v3/kv/range', [{ opcode: 2, payload: range }, found, 'end']],
   [
-    'no JSON',
+    'invalid JSON',
     '/v3/kv/range',
     [
       'x',
@@ -41,7 +41,7 @@ export const talks: readonly Talk[] = [
     ],
   ],
   [
-    'a request that is refused',
+    'a rejected request',
     '/v3/kv/range',
     [
       '{"key":"YQ==","revision":100}',
@@ -66,14 +66,14 @@ export const talks: readonly Talk[] = [
     [{ opcode: 8, payload: Buffer.from([3, 232, 0x62, 0x79]) }, 'close 1000', 'end'],
   ],
   [
-    'signs of life for leases',
+    'lease keep-alives',
     '/v3/lease/keepalive',
     ['{"ID":"5"}', 'text {"result":{"header":{},"ID":"5"}}'],
     ['{"ID":"6"}', 'text {"result":{"header":{},"ID":"6"}}'],
     [{ opcode: 8, payload: '' }, 'close', 'end'],
   ],
   [
-    'a reason that is none',
+    'an invalid close code',
     '/v3/watch',
     refused({ opcode: 8, payload: Buffer.from([3, 0xed]) }, 'bad close code 1005'),
   ],
@@ -87,13 +87,9 @@ export const talks: readonly Talk[] = [
     '/v3/watch',
     refused({ payload: range, reserved: 0x40 }, 'unexpected reserved bits 0x40'),
   ],
+  ['an unknown opcode', '/v3/watch', refused({ opcode: 3, payload: '' }, 'unknown opcode 3')],
   [
-    'an unknown kind of frame',
-    '/v3/watch',
-    refused({ opcode: 3, payload: '' }, 'unknown opcode 3'),
-  ],
-  [
-    'more of no message',
+    'a continuation frame without a message',
     '/v3/watch',
     refused({ opcode: 0, payload: '' }, 'continuation after final message frame'),
   ],
@@ -104,12 +100,12 @@ export const talks: readonly Talk[] = [
     refused({ payload: '' }, 'message start before final message frame'),
   ],
   [
-    'a long ping',
+    'an oversized ping',
     '/v3/watch',
     refused({ opcode: 9, payload: 'x'.repeat(126) }, 'control frame length > 125'),
   ],
   [
-    'a ping in parts',
+    'a fragmented ping',
     '/v3/watch',
     refused({ opcode: 9, payload: 'x', isLast: false }, 'control frame not final'),
   ],

@@ -12,13 +12,13 @@ const member = sharedMember(['--enable-v3']);
 
 describe('a WebSocket', () => {
   it.each(talks.map((one) => [one[0], one] as const))(
-    'carries %s',
+    'handles %s',
     async (_, [, path, ...turns]) => {
       expect(await talk(member.url, path, turns)).toEqual(turns);
     },
   );
 
-  it('is agreed to in the words of etcd', async () => {
+  it('is accepted with the same handshake headers as in etcd', async () => {
     using client = await WebSocketClient.open(member.url, '/v3/watch');
 
     expect(client.head.rawHeaders.join(' ')).toBe(
@@ -30,11 +30,11 @@ describe('a WebSocket', () => {
     [{ 'Sec-WebSocket-Version': '8' }, 'refused with 400'],
     [{ 'Sec-WebSocket-Key': '' }, 'refused with 400'],
     [{ Connection: 'keep-alive' }, 'refused with 501'],
-  ])('is refused with the headers %j', async (headers, why) => {
+  ])('is rejected with the headers %j', async (headers, why) => {
     await expect(WebSocketClient.open(member.url, '/v3/watch', headers)).rejects.toThrow(why);
   });
 
-  it('is for the gateway alone, and other protocols are not taken up', async () => {
+  it('is offered only on gateway paths, and other upgrades are ignored', async () => {
     const headers = { Connection: 'Upgrade, HTTP2-Settings', Upgrade: 'h2c' };
     const body = '{"key":"YQ=="}';
     const post = { method: 'POST', path: '/v3/kv/range', headers, body };
@@ -43,7 +43,7 @@ describe('a WebSocket', () => {
     await expect(WebSocketClient.open(member.url, '/version')).rejects.toThrow('refused with 200');
   });
 
-  it('carries long messages both ways', async () => {
+  it('carries large messages in both directions', async () => {
     const value = Buffer.alloc(900_000, 'long').toString('base64');
     using put = await WebSocketClient.open(member.url, '/v3/kv/put');
     put.say(`{"key":"bG9uZw==","value":"${value}"}`);
@@ -55,14 +55,14 @@ describe('a WebSocket', () => {
     expect((await get.hear()).includes(value)).toBe(true);
   });
 
-  it('carries a stream that begins with its only request', async () => {
+  it('starts a server stream after its single request', async () => {
     using client = await WebSocketClient.open(member.url, '/v3/maintenance/snapshot');
     client.say('{}');
 
     expect(await client.hear()).toMatch(/^text \{"result":\{.*"blob":/);
   });
 
-  it('ends the watch of a client that has gone', async () => {
+  it('ends the watch of a client that disconnects', async () => {
     const watchers = async (): Promise<string> => {
       const { body } = await exchange(member.url, { method: 'GET', path: '/metrics' });
       return /^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(body)?.[1] ?? 'none';
@@ -79,7 +79,7 @@ describe('a WebSocket', () => {
   });
 });
 
-it('knows users by their token, as a protocol or a cookie, and not by other headers', async () => {
+it('takes the token from the subprotocol or a cookie, but not from other headers', async () => {
   await using guarded = await startSingleMember(['--enable-v3']);
   using root = new V3Client(guarded.url);
   await root.call('userAdd', { name: 'root', password: 'secret' });
@@ -101,7 +101,7 @@ it('knows users by their token, as a protocol or a cookie, and not by other head
   expect(await answerTo({ 'Sec-WebSocket-Protocol': 'json' })).toContain('invalid auth token');
 });
 
-it.runIf(opensslFound)('comes over TLS, too', async () => {
+it.runIf(opensslFound)('serves WebSockets over TLS', async () => {
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');
