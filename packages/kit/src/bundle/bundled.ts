@@ -11,34 +11,35 @@ export type Bundled = {
   readonly run: () => void;
 };
 
-type Meta = { readonly url: string; readonly dirname: string };
+type ModuleMeta = { readonly url: string; readonly dirname: string };
 type Program = (
   require: NodeJS.Require,
   importBundled: (url: string) => Promise<unknown>,
-  metaOfBundled: (module: string) => Meta,
+  metaOfBundled: (module: string) => ModuleMeta,
 ) => void;
 
 /** The code cache's header holds a checksum, padded so that V8 does not have to copy the data after it. */
-const compiledHeadBytes = 8;
+const cacheHeaderBytes = 8;
 
 /**
  * Runs the program from its bundle. Returns false if the bundle is missing or stale, or if source
  * maps are enabled, because only the unbundled files map back to source lines.
  */
-export function runBundle(folder: URL): boolean {
-  const bundled = process.sourceMapsEnabled ? undefined : readBundle(folder);
-  bundled?.run();
-  return bundled !== undefined;
+export function runBundle(dir: URL): boolean {
+  const bundle = process.sourceMapsEnabled ? undefined : readBundle(dir);
+  bundle?.run();
+  return bundle !== undefined;
 }
 
 /** Returns undefined if the bundle is missing or older than one of its inputs. */
-export function readBundle(folder: URL): Bundled | undefined {
-  const file = new URL('main.cjs', folder);
+export function readBundle(dir: URL): Bundled | undefined {
+  const file = new URL('main.cjs', dir);
   let source: Buffer;
   try {
-    const made = statSync(file).mtimeMs;
-    const inputs = JSON.parse(readFileSync(new URL('inputs.json', folder), 'utf8')) as string[];
-    if (inputs.some((input) => statSync(new URL(input, folder)).mtimeMs > made)) return undefined;
+    const bundleMtimeMs = statSync(file).mtimeMs;
+    const inputs = JSON.parse(readFileSync(new URL('inputs.json', dir), 'utf8')) as string[];
+    if (inputs.some((input) => statSync(new URL(input, dir)).mtimeMs > bundleMtimeMs))
+      return undefined;
     source = readFileSync(file);
   } catch {
     return undefined;
@@ -46,14 +47,18 @@ export function readBundle(folder: URL): Bundled | undefined {
   // Bundles contain only ASCII.
   const script = new Script(source.toString('latin1'), {
     filename: fileURLToPath(file),
-    cachedData: readCompiled(new URL('main.compiled', folder), source),
+    cachedData: readCodeCache(new URL('main.compiled', dir), source),
   });
   const program = script.runInThisContext() as Program;
-  return { source, script, run: () => program(createRequire(file), importModule, metaOf) };
+  return {
+    source,
+    script,
+    run: () => program(createRequire(file), importModule, resolveModuleMeta),
+  };
 
   /** Returns the `import.meta` that a module had before bundling, for modules that use their own location. */
-  function metaOf(module: string): Meta {
-    const url = new URL(module, folder);
+  function resolveModuleMeta(module: string): ModuleMeta {
+    const url = new URL(module, dir);
     return { url: url.href, dirname: fileURLToPath(new URL('.', url)) };
   }
 }
@@ -70,20 +75,20 @@ function importModule(url: string): Promise<unknown> {
 
 /** Returns the contents of the cache file for the `code` that V8 compiled from `source`. */
 export function encodeCompiled(source: Buffer, code: Buffer): Buffer {
-  const head = Buffer.alloc(compiledHeadBytes);
-  head.writeUInt32BE(sumOf(source, code));
-  return Buffer.concat([head, code]);
+  const header = Buffer.alloc(cacheHeaderBytes);
+  header.writeUInt32BE(sampledChecksum(source, code));
+  return Buffer.concat([header, code]);
 }
 
 /**
  * Returns undefined unless the cache is complete and was written by this exact Node binary. V8
  * trusts cached data and crashes if it is invalid.
  */
-function readCompiled(file: URL, source: Buffer): Buffer | undefined {
+function readCodeCache(file: URL, source: Buffer): Buffer | undefined {
   try {
     const bytes = readFileSync(file);
-    const code = bytes.subarray(compiledHeadBytes);
-    return bytes.readUInt32BE() === sumOf(source, code) ? code : undefined;
+    const code = bytes.subarray(cacheHeaderBytes);
+    return bytes.readUInt32BE() === sampledChecksum(source, code) ? code : undefined;
   } catch {
     return undefined;
   }
@@ -93,16 +98,16 @@ function readCompiled(file: URL, source: Buffer): Buffer | undefined {
  * Hashes a few bytes of every disk block. Sampling is enough because a crash loses whole blocks,
  * and a full checksum would load zlib and Node's stream modules.
  */
-function sumOf(source: Buffer, code: Buffer): number {
+function sampledChecksum(source: Buffer, code: Buffer): number {
   const factor = 0x01000193;
   let sum = 0;
-  for (const character of Buffer.from(thisNode())) sum = Math.imul(sum ^ character, factor);
+  for (const byte of Buffer.from(nodeFingerprint())) sum = Math.imul(sum ^ byte, factor);
   for (const { buffer, byteOffset, length } of [source, code]) {
     sum = Math.imul(sum ^ length, factor);
     // This runs at every startup. Reading 32-bit words without function calls takes a third of the
     // time.
     const words = new Int32Array(buffer, byteOffset, length >> 2);
-    for (let at = 0; at < words.length; at += 63) sum = Math.imul(sum ^ (words[at] ?? 0), factor);
+    for (let i = 0; i < words.length; i += 63) sum = Math.imul(sum ^ (words[i] ?? 0), factor);
   }
   return sum >>> 0;
 }
@@ -111,7 +116,7 @@ function sumOf(source: Buffer, code: Buffer): number {
  * Identifies the Node binary. V8 also accepts a code cache from a closely related release, and then
  * dies with SIGSEGV.
  */
-function thisNode(): string {
+function nodeFingerprint(): string {
   const { size, mtimeMs } = statSync(process.execPath);
   return `${process.version} ${process.arch} ${size} ${Math.floor(mtimeMs / 1000)}`;
 }

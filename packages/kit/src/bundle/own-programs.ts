@@ -186,24 +186,29 @@ export const ownPrograms = [
 ] as const satisfies readonly OwnProgram[];
 
 /** Returns the names of the programs that are installed in one of `locations`, in table order. */
-export function programsAt(...places: readonly OwnProgram['place'][]): readonly string[] {
-  return ownPrograms.flatMap(({ name, place }) => (places.includes(place) ? [name] : []));
+export function programsAt(...locations: readonly OwnProgram['place'][]): readonly string[] {
+  return ownPrograms.flatMap(({ name, place }) => (locations.includes(place) ? [name] : []));
 }
 
-type Named<Key extends string> = Extract<(typeof ownPrograms)[number], Record<Key, string>>[Key];
+type FieldValues<Key extends string> = Extract<
+  (typeof ownPrograms)[number],
+  Record<Key, string>
+>[Key];
 
 /** The names of the component images, in table order. */
-export const componentImages: readonly (Named<'image'> | Named<'aloneIn'>)[] = [
-  ...new Set(ownPrograms.flatMap((own) => ('image' in own ? [own.image] : []))),
-  ...ownPrograms.flatMap((own) => ('aloneIn' in own ? [own.aloneIn] : [])),
+export const componentImages: readonly (FieldValues<'image'> | FieldValues<'aloneIn'>)[] = [
+  ...new Set(ownPrograms.flatMap((program) => ('image' in program ? [program.image] : []))),
+  ...ownPrograms.flatMap((program) => ('aloneIn' in program ? [program.aloneIn] : [])),
 ];
 
 /** Each component's name with the aliases that a user may type for it, such as "kv-raft (proxy, raft, store)". */
-export const componentWords = ownPrograms.flatMap((own: OwnProgram) => {
-  if (own.dev === undefined) return [];
-  const { name, aliases = [] } = own.dev;
+export const componentWords = ownPrograms.flatMap((program: OwnProgram) => {
+  if (program.dev === undefined) return [];
+  const { name, aliases = [] } = program.dev;
   return [aliases.length === 0 ? name : `${name} (${aliases.join(', ')})`];
 });
 
 /** The component names that `corral dev` accepts. */
-export const componentNames = ownPrograms.flatMap((own) => ('dev' in own ? [own.dev.name] : []));
+export const componentNames = ownPrograms.flatMap((program) =>
+  'dev' in program ? [program.dev.name] : [],
+);

@@ -57,14 +57,15 @@ export type Advice =
 export type NameFlag = '' | ` -n ${string}`;
 
 /** Expands a template, allowing any text in place of each `*`. A final `*` after a space may be omitted. */
-type Filled<Line extends string> = Line extends `${infer Start}%${infer Rest}`
-  ? `${Filled<Start>}${NameFlag}${Filled<Rest>}`
+type ExpandTemplate<Line extends string> = Line extends `${infer Start}%${infer Rest}`
+  ? `${ExpandTemplate<Start>}${NameFlag}${ExpandTemplate<Rest>}`
   : Line extends `${infer Start}*${infer Rest}`
-    ? `${Start}${string}${Filled<Rest>}` | (Line extends `${infer Short} *` ? Filled<Short> : never)
+    ? | `${Start}${string}${ExpandTemplate<Rest>}`
+      | (Line extends `${infer Short} *` ? ExpandTemplate<Short> : never)
     : Line;
 
 /** A remedy in prose, for problems that no command fixes. */
-type Words =
+type ProseRemedy =
   | `${'add' | 'ask' | 'check' | 'choose' | 'compare' | 'correct' | 'free' | 'give' | 'heal'} ${string}`
   | `${'install' | 'keep' | 'leave' | 'make' | 'name' | 'put' | 'read' | 'report' | 'run'} ${string}`
   | `${'set' | 'start' | 'stop' | 'upgrade' | 'use' | 'work' | 'write'} ${string}`
@@ -75,10 +76,13 @@ type Words =
   | `unset DOCKER_HOST if ${string}`
   | `--${string}`;
 
-export type Remedy = Filled<Advice> | `${Filled<Advice>}  # ${string}` | Words;
+export type Remedy =
+  | ExpandTemplate<Advice>
+  | `${ExpandTemplate<Advice>}  # ${string}`
+  | ProseRemedy;
 
 /** A sentence that ends with a remedy, such as `to start over: corral up`. */
-export type Hint = `${string}${':' | ';'} ${Filled<Advice>}${'' | '\n'}`;
+export type Hint = `${string}${':' | ';'} ${ExpandTemplate<Advice>}${'' | '\n'}`;
 
 /** Casts text to a `Remedy` without checking it, for the corrected form of a command that the user typed. */
 export function asGiven(text: string): Remedy {
@@ -86,6 +90,6 @@ export function asGiven(text: string): Remedy {
 }
 
 /** Joins several remedies into one shell line. */
-export function joined(remedies: readonly Remedy[], between: ' && ' | '; ' = ' && '): Remedy {
-  return asGiven(remedies.join(between));
+export function joined(remedies: readonly Remedy[], separator: ' && ' | '; ' = ' && '): Remedy {
+  return asGiven(remedies.join(separator));
 }

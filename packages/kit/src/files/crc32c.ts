@@ -14,10 +14,10 @@ function makeTable(): Int32Array {
 
 /** Extends the checksum `crc` with `bytes`. Pass 0 to start a new checksum. */
 export function extendCrc32c(crc: number, bytes: Uint8Array): number {
-  const known = (table ??= makeTable());
-  let rest = ~crc;
-  for (let at = 0; at < bytes.length; at += 1) {
-    rest = (rest >>> 8) ^ (known[(rest ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
+  const lookupTable = (table ??= makeTable());
+  let state = ~crc;
+  for (let i = 0; i < bytes.length; i += 1) {
+    state = (state >>> 8) ^ (lookupTable[(state ^ (bytes[i] ?? 0)) & 0xff] ?? 0);
   }
-  return ~rest >>> 0;
+  return ~state >>> 0;
 }

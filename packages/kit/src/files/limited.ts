@@ -24,14 +24,14 @@ export function describeLimit(bytes: number): string {
 
 /** Reads a file, consuming at most `bytesMax` + 1 bytes. Throws `TooLargeError` or a system error. */
 export async function readLimited(path: string, bytesMax: number): Promise<Buffer> {
-  refuseLargeFile(path, bytesMax);
+  rejectLargeFile(path, bytesMax);
   // `end` is inclusive.
   return collectLimited(createReadStream(path, { end: bytesMax }), bytesMax);
 }
 
 /** The synchronous version of `readLimited`. If `file` is a file descriptor, it is left open. */
 export function readLimitedSync(file: string | number, bytesMax: number): Buffer {
-  if (typeof file === 'string') refuseLargeFile(file, bytesMax);
+  if (typeof file === 'string') rejectLargeFile(file, bytesMax);
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
   try {
     const chunks: Buffer[] = [];
@@ -49,7 +49,7 @@ export function readLimitedSync(file: string | number, bytesMax: number): Buffer
   }
 }
 
-function refuseLargeFile(path: string, bytesMax: number): void {
+function rejectLargeFile(path: string, bytesMax: number): void {
   // A missing file is reported by the attempt to open it.
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() === true && stats.size > bytesMax) throw new TooLargeError(bytesMax);

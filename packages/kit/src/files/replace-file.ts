@@ -4,8 +4,8 @@ import { basename, dirname, join } from 'node:path';
 
 /** Writes a file atomically, so that readers see either the old text or the new. Creates the parent directory. */
 export function replaceFile(path: string, text: string): void {
-  const beside = join(dirname(path), `.${basename(path)}.${process.pid}`);
+  const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}`);
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(beside, text);
-  renameSync(beside, path);
+  writeFileSync(tempPath, text);
+  renameSync(tempPath, path);
 }

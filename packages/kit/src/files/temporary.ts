@@ -18,16 +18,18 @@ export function makeTemporary(): string {
 export function listAbandoned(
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
-  const folder = environment['TMPDIR'] ?? tmpdir();
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder).flatMap((name) => {
-    const [, maker] = namePattern.exec(name) ?? [];
-    const path = join(folder, name);
-    return maker !== undefined && !isAlive(Number(maker)) && isOwn(path) ? [path] : [];
+  const dir = environment['TMPDIR'] ?? tmpdir();
+  if (!existsSync(dir)) return [];
+  return readdirSync(dir).flatMap((name) => {
+    const [, creatorPid] = namePattern.exec(name) ?? [];
+    const path = join(dir, name);
+    return creatorPid !== undefined && !isAlive(Number(creatorPid)) && isOwnedByCurrentUser(path)
+      ? [path]
+      : [];
   });
 }
 
-function isOwn(path: string): boolean {
+function isOwnedByCurrentUser(path: string): boolean {
   const uid = statSync(path, { throwIfNoEntry: false })?.uid;
   return uid !== undefined && uid === process.getuid?.();
 }
@@ -36,19 +38,19 @@ function isOwn(path: string): boolean {
  * Removes a temporary directory. Anything that a killed tool left mounted in it is unmounted first,
  * so that files behind a mount point are never deleted.
  */
-export async function removeTemporary(folder: string): Promise<void> {
-  for (const mount of mountsBelow(folder)) {
+export async function removeTemporary(dir: string): Promise<void> {
+  for (const mount of listMountsUnder(dir)) {
     await once(spawn('umount', [mount], { stdio: 'ignore' }), 'close').catch(() => undefined);
   }
-  if (mountsBelow(folder).length > 0) return;
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  if (listMountsUnder(dir).length > 0) return;
+  rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
 }
 
 /** Lists the mount points under `dir`, deepest first. */
-function mountsBelow(folder: string): readonly string[] {
+function listMountsUnder(dir: string): readonly string[] {
   // Only Linux tools mount anything in these directories.
-  const table = '/proc/self/mounts';
-  const mounts = existsSync(table) ? readFileSync(table, 'utf8').split('\n') : [];
-  const places = mounts.map((line) => line.split(' ')[1] ?? '');
-  return places.filter((place) => place.startsWith(`${folder}/`)).reverse();
+  const mountTablePath = '/proc/self/mounts';
+  const mounts = existsSync(mountTablePath) ? readFileSync(mountTablePath, 'utf8').split('\n') : [];
+  const mountPoints = mounts.map((line) => line.split(' ')[1] ?? '');
+  return mountPoints.filter((mountPoint) => mountPoint.startsWith(`${dir}/`)).reverse();
 }

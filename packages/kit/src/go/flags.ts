@@ -34,38 +34,38 @@ export function goFlagsMessage(problem: GoFlagsProblem): string {
  * are joined with commas. If `help` and `h` are not declared, they produce the problem "help".
  */
 export function parseGoFlags(
-  words: readonly string[],
+  args: readonly string[],
   flags: ReadonlyMap<string, { readonly boolean: boolean; readonly repeats?: boolean }>,
 ):
   | { readonly ok: true; readonly flags: GoFlags }
   | { readonly ok: false; readonly problem: GoFlagsProblem } {
   const values = new Map<string, string>();
   let position = 0;
-  while (position < words.length) {
-    const word = words[position] ?? '';
-    if (word.length < 2 || !word.startsWith('-')) break;
+  while (position < args.length) {
+    const arg = args[position] ?? '';
+    if (arg.length < 2 || !arg.startsWith('-')) break;
     position += 1;
-    if (word === '--') break;
-    const body = word.slice(word.startsWith('--') ? 2 : 1);
+    if (arg === '--') break;
+    const body = arg.slice(arg.startsWith('--') ? 2 : 1);
     if (body === '' || body.startsWith('-') || body.startsWith('=')) {
-      return { ok: false, problem: { kind: 'bad-syntax', flag: word } };
+      return { ok: false, problem: { kind: 'bad-syntax', flag: arg } };
     }
     const equals = body.indexOf('=');
     const name = equals < 0 ? body : body.slice(0, equals);
     const flag = flags.get(name);
     if (flag === undefined) {
-      const help = name === 'help' || name === 'h';
-      return { ok: false, problem: help ? { kind: 'help' } : { kind: 'unknown', flag: name } };
+      const isHelp = name === 'help' || name === 'h';
+      return { ok: false, problem: isHelp ? { kind: 'help' } : { kind: 'unknown', flag: name } };
     }
     let value: string;
     if (equals >= 0) value = body.slice(equals + 1);
     else if (flag.boolean) value = 'true';
-    else if (position < words.length) value = words[position++] ?? '';
+    else if (position < args.length) value = args[position++] ?? '';
     else return { ok: false, problem: { kind: 'missing-value', flag: name } };
-    const before = flag.repeats === true ? values.get(name) : undefined;
-    values.set(name, before === undefined ? value : `${before},${value}`);
+    const previous = flag.repeats === true ? values.get(name) : undefined;
+    values.set(name, previous === undefined ? value : `${previous},${value}`);
   }
-  return { ok: true, flags: { values, rest: words.slice(position) } };
+  return { ok: true, flags: { values, rest: args.slice(position) } };
 }
 
 /** Go's strconv.ParseBool. Returns undefined if the text is not a boolean. */

@@ -26,15 +26,15 @@ const unitsMs: Readonly<Record<string, number>> = {
   m: 60_000,
   h: 3_600_000,
 };
-const part = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
+const durationPartPattern = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 
 /** Go's time.ParseDuration. Returns milliseconds. */
 export function parseGoDuration(text: string): number | undefined {
   const amount = text.replace(/^[+-]/, '');
   if (amount === '0') return 0;
-  if (amount === '' || amount.replace(part, '') !== '') return undefined;
+  if (amount === '' || amount.replace(durationPartPattern, '') !== '') return undefined;
   let sum = 0;
-  for (const [, number = '', unit = ''] of amount.matchAll(part)) {
+  for (const [, number = '', unit = ''] of amount.matchAll(durationPartPattern)) {
     sum += Number(number) * (unitsMs[unit] ?? 0);
   }
   return text.startsWith('-') ? -sum : sum;
@@ -47,9 +47,9 @@ export function goDuration(milliseconds: number): string {
   const seconds = milliseconds / 1000;
   const hours = Math.floor(seconds / 3600);
   const minutes = Math.floor((seconds % 3600) / 60);
-  const rest = Number((seconds % 60).toFixed(3));
-  const head = hours > 0 ? `${hours}h${minutes}m` : minutes > 0 ? `${minutes}m` : '';
-  return `${head}${rest}s`;
+  const remainingSeconds = Number((seconds % 60).toFixed(3));
+  const prefix = hours > 0 ? `${hours}h${minutes}m` : minutes > 0 ? `${minutes}m` : '';
+  return `${prefix}${remainingSeconds}s`;
 }
 
 const goEscapes: Readonly<Record<string, string>> = {
@@ -64,5 +64,8 @@ const goEscapes: Readonly<Record<string, string>> = {
 
 /** Serializes JSON with Go's escaping, for values that Go programs compare byte for byte. */
 export function goJson(value: unknown): string {
-  return JSON.stringify(value).replace(/\\.|[<>&\u2028\u2029]/g, (part) => goEscapes[part] ?? part);
+  return JSON.stringify(value).replace(
+    /\\.|[<>&\u2028\u2029]/g,
+    (match) => goEscapes[match] ?? match,
+  );
 }

@@ -5,12 +5,14 @@
 
 type Variables = Readonly<Record<string, string>>;
 
-const mark = 'CORRAL_';
+const markerPrefix = 'CORRAL_';
 
 /** Returns the variables together with their marker variables. */
 export function withMarks(variables: Variables): Record<string, string> {
-  const marks = Object.entries(variables).map(([name, value]) => [mark + name, value] as const);
-  return { ...variables, ...Object.fromEntries(marks) };
+  const markers = Object.entries(variables).map(
+    ([name, value]) => [markerPrefix + name, value] as const,
+  );
+  return { ...variables, ...Object.fromEntries(markers) };
 }
 
 /** Whether the variable still has the value that Corral gave it. */
@@ -18,5 +20,5 @@ export function isMarked(
   name: string,
   environment: Readonly<Record<string, string | undefined>>,
 ): boolean {
-  return environment[name] !== undefined && environment[name] === environment[mark + name];
+  return environment[name] !== undefined && environment[name] === environment[markerPrefix + name];
 }

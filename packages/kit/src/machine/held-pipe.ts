@@ -57,22 +57,22 @@ function openPipe(fd: number, onOwnerGone: () => void): Socket {
   try {
     pipe = new Socket({ fd, readable: true, writable: true });
   } catch (error) {
-    const why = `${heldPipeVariable}=${fd}, but descriptor ${fd} is not a pipe: ${errorMessage(error)}`;
+    const reason = `${heldPipeVariable}=${fd}, but descriptor ${fd} is not a pipe: ${errorMessage(error)}`;
     const hint = `Unset ${heldPipeVariable} to start the program manually`;
-    throw new HeldPipeError('E_HELD_PIPE', `${why}. ${hint}`, { cause: error });
+    throw new HeldPipeError('E_HELD_PIPE', `${reason}. ${hint}`, { cause: error });
   }
-  let gone = false;
-  const end = (): void => {
-    if (gone) return;
-    gone = true;
+  let isOwnerGone = false;
+  const handleClose = (): void => {
+    if (isOwnerGone) return;
+    isOwnerGone = true;
     onOwnerGone();
   };
-  pipe.on('end', end);
-  pipe.on('error', end);
+  pipe.on('end', handleClose);
+  pipe.on('error', handleClose);
   pipe.resume();
   return pipe;
 }
 
-function notifySystemd(...words: readonly string[]): void {
-  execFile('systemd-notify', words, () => undefined);
+function notifySystemd(...args: readonly string[]): void {
+  execFile('systemd-notify', args, () => undefined);
 }

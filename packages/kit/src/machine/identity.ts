@@ -32,12 +32,12 @@ export function ownMachineId(): string | undefined {
  * Returns the network interface of the default route, or undefined if there is no such route. The
  * first columns of `routes` are Iface, Destination and Gateway (proc_pid_net(5)).
  */
-export function defaultInterface(routes: string = routeTable()): string | undefined {
+export function defaultInterface(routes: string = readRouteTable()): string | undefined {
   const rows = routes.split('\n').map((line) => line.split(/\s+/));
   return rows.find(([, destination]) => destination === '00000000')?.[0];
 }
 
-function routeTable(): string {
+function readRouteTable(): string {
   try {
     return readFileSync('/proc/net/route', 'utf8');
   } catch {

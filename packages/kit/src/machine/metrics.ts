@@ -22,8 +22,8 @@ export class Counter {
     return this;
   }
 
-  add(labels: Labels = '', by = 1): void {
-    this.#counts.set(labels, (this.#counts.get(labels) ?? 0) + by);
+  add(labels: Labels = '', amount = 1): void {
+    this.#counts.set(labels, (this.#counts.get(labels) ?? 0) + amount);
   }
 
   /** The total across all label sets. */
@@ -52,12 +52,12 @@ export class Durations {
 
   /** Makes a histogram without labels report zeros before its first observation. */
   fromZero(): this {
-    this.#seriesOf('');
+    this.#getOrCreateSeries('');
     return this;
   }
 
   add(durationMs: number, labels: Labels = ''): void {
-    const series = this.#seriesOf(labels);
+    const series = this.#getOrCreateSeries(labels);
     const seconds = durationMs / 1000;
     let bucket = 0;
     while (seconds > (this.#bounds[bucket] ?? Infinity)) bucket += 1;
@@ -73,7 +73,7 @@ export class Durations {
     ]);
   }
 
-  #seriesOf(labels: Labels): Series {
+  #getOrCreateSeries(labels: Labels): Series {
     let series = this.#series.get(labels);
     if (series === undefined) {
       series = { counts: this.#bounds.map(() => 0), sum: 0, count: 0 };
@@ -83,18 +83,18 @@ export class Durations {
   }
 
   #renderSeries(name: string, labels: Labels, { counts, sum, count }: Series): string[] {
-    const before = labels === '' ? '' : `${labels},`;
-    const behind = labels === '' ? '' : `{${labels}}`;
-    let below = 0;
+    const labelPrefix = labels === '' ? '' : `${labels},`;
+    const labelSuffix = labels === '' ? '' : `{${labels}}`;
+    let cumulativeCount = 0;
     const buckets = this.#bounds.map((bound, i) => {
-      below += counts[i] ?? 0;
-      return `${name}_bucket{${before}le="${bound}"} ${below}`;
+      cumulativeCount += counts[i] ?? 0;
+      return `${name}_bucket{${labelPrefix}le="${bound}"} ${cumulativeCount}`;
     });
     return [
       ...buckets,
-      `${name}_bucket{${before}le="+Inf"} ${count}`,
-      `${name}_sum${behind} ${sum}`,
-      `${name}_count${behind} ${count}`,
+      `${name}_bucket{${labelPrefix}le="+Inf"} ${count}`,
+      `${name}_sum${labelSuffix} ${sum}`,
+      `${name}_count${labelSuffix} ${count}`,
     ];
   }
 }
@@ -122,29 +122,30 @@ export function renderFamily(
  */
 export async function processFigures(): Promise<ReadonlyMap<string, number>> {
   const { user, system } = process.cpuUsage();
-  const figures = new Map([
+  const metrics = new Map([
     ['process_cpu_seconds_total', (user + system) / 1e6],
     ['process_resident_memory_bytes', process.memoryUsage.rss()],
     ['process_start_time_seconds', performance.timeOrigin / 1000],
   ]);
-  const open = await readdir('/proc/self/fd').catch(() => undefined);
+  const openFds = await readdir('/proc/self/fd').catch(() => undefined);
   // Exclude the descriptor that `readdir` itself had open.
-  if (open !== undefined) figures.set('process_open_fds', open.length - 1);
+  if (openFds !== undefined) metrics.set('process_open_fds', openFds.length - 1);
   const status = await readFile('/proc/self/status', 'utf8').catch(() => '');
-  const virtual = /^VmSize:\s+(\d+) kB/m.exec(status)?.[1];
-  if (virtual !== undefined) figures.set('process_virtual_memory_bytes', Number(virtual) * 1024);
+  const virtualKib = /^VmSize:\s+(\d+) kB/m.exec(status)?.[1];
+  if (virtualKib !== undefined)
+    metrics.set('process_virtual_memory_bytes', Number(virtualKib) * 1024);
   const memoryMax = /^Max address space\s+(\d+|unlimited)/m.exec(readLimits())?.[1];
   // The kernel represents "unlimited" as the largest 64-bit number.
   const unlimited = 2 ** 64;
   if (memoryMax !== undefined) {
-    figures.set(
+    metrics.set(
       'process_virtual_memory_max_bytes',
       memoryMax === 'unlimited' ? unlimited : Number(memoryMax),
     );
   }
-  const most = descriptorsMax();
-  if (most !== Infinity) figures.set('process_max_fds', most);
-  return figures;
+  const fdLimit = descriptorsMax();
+  if (fdLimit !== Infinity) metrics.set('process_max_fds', fdLimit);
+  return metrics;
 }
 
 /** Returns this process's limit on open file descriptors, or Infinity if the system does not report it. */

@@ -6,20 +6,20 @@ export const neededNode = '20.19';
 
 /** Returns an error message if `version` is too old, and undefined otherwise. */
 export function lackOfNode(version = process.versions.node): string | undefined {
-  const numbers = [version, neededNode].map((one) => one.split('.').map(Number));
+  const numbers = [version, neededNode].map((text) => text.split('.').map(Number));
   const [[major = 0, minor = 0] = [], [majorMin = 0, minorMin = 0] = []] = numbers;
   if (major > majorMin || (major === majorMin && minor >= minorMin)) return undefined;
-  const here = `${version} (${process.execPath})`;
+  const current = `${version} (${process.execPath})`;
   return (
-    `Corral needs Node ${neededNode} or later, and this is ${here}: install a newer ` +
+    `Corral needs Node ${neededNode} or later, and this is ${current}: install a newer ` +
     'version, or put its directory first on PATH'
   );
 }
 
 /** Exits the process if the Node version is too old. */
 export function requireNode(exitCode = 1): void {
-  const lack = lackOfNode();
-  if (lack === undefined) return;
-  process.stderr.write(`${lack}\n`);
+  const problem = lackOfNode();
+  if (problem === undefined) return;
+  process.stderr.write(`${problem}\n`);
   process.exit(exitCode);
 }

@@ -24,15 +24,15 @@ export const etcdShimDirectory = 'corral-etcd-shim';
 export function findTool(
   name: string,
   environment: Readonly<Record<string, string | undefined>> | undefined,
-  elsewhere: readonly string[] = systemFolders,
+  fallbackDirs: readonly string[] = systemFolders,
 ): string | undefined {
-  const folders = [...(environment?.['PATH'] ?? '').split(delimiter), ...elsewhere];
-  for (const folder of folders) {
-    if (folder === '') continue;
-    const place = join(folder, name);
+  const dirs = [...(environment?.['PATH'] ?? '').split(delimiter), ...fallbackDirs];
+  for (const dir of dirs) {
+    if (dir === '') continue;
+    const path = join(dir, name);
     try {
-      accessSync(place, constants.X_OK);
-      return place;
+      accessSync(path, constants.X_OK);
+      return path;
     } catch {
       continue;
     }

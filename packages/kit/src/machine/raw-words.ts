@@ -4,23 +4,25 @@
 import { readFileSync } from 'node:fs';
 import { hasRawBytes, rawText, rawTextBytes } from '../text/raw-text.js';
 
-const lost = '\ufffd';
+const replacementChar = '\ufffd';
 /** Linux rejects a single argument of 128 KiB or more. */
-const wordMax = 100_000;
+const argLengthMax = 100_000;
 
 /**
  * Returns this program's arguments as raw text. Throws if bytes may have been replaced and the
  * system does not expose the original command line.
  */
-export function ownWords(words = process.argv.slice(2), show = shownBySystem): readonly string[] {
-  if (!words.some((word) => word.includes(lost))) return words;
+export function ownWords(
+  args = process.argv.slice(2),
+  readProc = readProcEntries,
+): readonly string[] {
+  if (!args.some((arg) => arg.includes(replacementChar))) return args;
   // The command line also starts with Node's own options and the script path, so take only its tail.
-  const whole = show('cmdline')?.slice(-words.length);
-  if (whole?.every((word, at) => rawTextBytes(word).toString() === words[at]) === true)
-    return whole;
-  const at = words.findIndex((word) => word.includes(lost)) + 1;
+  const rawArgs = readProc('cmdline')?.slice(-args.length);
+  if (rawArgs?.every((arg, i) => rawTextBytes(arg).toString() === args[i]) === true) return rawArgs;
+  const position = args.findIndex((arg) => arg.includes(replacementChar)) + 1;
   throw new Error(
-    `argument ${at} contains either invalid UTF-8 or the character U+FFFD, which cannot ` +
+    `argument ${position} contains either invalid UTF-8 or the character U+FFFD, which cannot ` +
       'be distinguished on this system',
   );
 }
@@ -31,18 +33,20 @@ export function ownWords(words = process.argv.slice(2), show = shownBySystem): r
  */
 export function ownVariables(
   variables = process.env,
-  show = shownBySystem,
+  readProc = readProcEntries,
 ): Readonly<Record<string, string | undefined>> {
-  const names = Object.keys(variables).filter((name) => variables[name]?.includes(lost) === true);
+  const names = Object.keys(variables).filter(
+    (name) => variables[name]?.includes(replacementChar) === true,
+  );
   if (names.length === 0) return variables;
-  const found = show('environ')?.flatMap((line) => {
+  const rawEntries = readProc('environ')?.flatMap((line) => {
     const [name, value] = [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)];
     return names.includes(name) ? [[name, value] as const] : [];
   });
-  return { ...variables, ...Object.fromEntries(found ?? []) };
+  return { ...variables, ...Object.fromEntries(rawEntries ?? []) };
 }
 
-function shownBySystem(file: 'cmdline' | 'environ'): readonly string[] | undefined {
+function readProcEntries(file: 'cmdline' | 'environ'): readonly string[] | undefined {
   try {
     // Each entry is NUL-terminated.
     return rawText(readFileSync(`/proc/self/${file}`))
@@ -57,16 +61,16 @@ function shownBySystem(file: 'cmdline' | 'environ'): readonly string[] | undefin
  * Converts a command line of raw text into one that Node can spawn. If it contains bytes that Node
  * cannot pass on, a shell is used to produce them.
  */
-export function startableWords(words: readonly string[]): readonly string[] {
-  if (!words.some(hasRawBytes)) return words;
-  const line = words.map(writtenByShell).join(' ');
-  const parts = line.match(new RegExp(`[^]{1,${wordMax}}`, 'g')) ?? [];
-  return ['/bin/sh', '-c', 'IFS=; eval "exec $*"', 'sh', ...parts];
+export function startableWords(args: readonly string[]): readonly string[] {
+  if (!args.some(hasRawBytes)) return args;
+  const line = args.map(toShellExpression).join(' ');
+  const chunks = line.match(new RegExp(`[^]{1,${argLengthMax}}`, 'g')) ?? [];
+  return ['/bin/sh', '-c', 'IFS=; eval "exec $*"', 'sh', ...chunks];
 }
 
-function writtenByShell(word: string): string {
+function toShellExpression(arg: string): string {
   // Command substitution strips trailing newlines, so they are appended separately.
-  const bytes = rawTextBytes(word).toString('latin1');
+  const bytes = rawTextBytes(arg).toString('latin1');
   const text = bytes.replace(/\n+$/, '');
   const escaped = text.replace(/[^\w ./:,=@+]/g, (byte) => {
     return `\\${byte.charCodeAt(0).toString(8).padStart(3, '0')}`;

@@ -23,7 +23,7 @@ export const callMax = 4 * 1024 * 1024;
  * Far larger than any response. A caller that leaves more than this unread must have been
  * suspended, and is disconnected.
  */
-const answerMax = 32 * 1024 * 1024;
+const responseLengthMax = 32 * 1024 * 1024;
 
 export type Call = {
   readonly method: string;
@@ -31,7 +31,7 @@ export type Call = {
   readonly secret?: string;
 };
 
-type Failure = {
+type ErrorPayload = {
   readonly code: string;
   readonly message: string;
   /** Remedies from another version of Corral are accepted unchecked. */
@@ -42,7 +42,7 @@ type Failure = {
 export type AnswerLine =
   | { readonly kind: 'event'; readonly event: unknown }
   | { readonly kind: 'result'; readonly result: unknown }
-  | ({ readonly kind: 'error' } & Failure);
+  | ({ readonly kind: 'error' } & ErrorPayload);
 
 /** Converts calls and response lines to and from JSON. */
 export type CallForm = {
@@ -53,7 +53,7 @@ export type CallForm = {
   readLine(json: unknown): AnswerLine;
 };
 
-const usualForm: CallForm = {
+const defaultCodec: CallForm = {
   writeCall: (call) => call,
   readCall(json) {
     const { method, params, secret } = json as Partial<Call>;
@@ -97,23 +97,23 @@ export async function serveCalls(
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    serveOne(socket, handler, options);
+    serveConnection(socket, handler, options);
   });
-  const place = shortPath(path);
+  const socketPath = shortenSocketPath(path);
   try {
     await new Promise<void>((resolve, reject) => {
       server.on('error', reject);
-      server.listen(place.path, resolve);
+      server.listen(socketPath.path, resolve);
     });
   } catch (error) {
-    place.release();
+    socketPath.release();
     throw error;
   }
   return {
     close: () =>
       new Promise((resolve) => {
         server.close(() => {
-          place.release();
+          socketPath.release();
           resolve();
         });
         for (const socket of sockets) socket.destroy();
@@ -121,21 +121,21 @@ export async function serveCalls(
   };
 }
 
-function serveOne(socket: Socket, handler: CallHandler, options: ServeOptions): void {
-  const { secret, form = usualForm } = options;
-  const gone = new AbortController();
+function serveConnection(socket: Socket, handler: CallHandler, options: ServeOptions): void {
+  const { secret, form: codec = defaultCodec } = options;
+  const disconnect = new AbortController();
   const write = (line: AnswerLine): boolean => {
-    if (!socket.destroyed) socket.write(`${JSON.stringify(form.writeLine(line))}\n`);
-    if (socket.writableLength > answerMax) socket.destroy();
+    if (!socket.destroyed) socket.write(`${JSON.stringify(codec.writeLine(line))}\n`);
+    if (socket.writableLength > responseLengthMax) socket.destroy();
     return !socket.writableNeedDrain;
   };
   const context: CallContext = {
-    signal: gone.signal,
+    signal: disconnect.signal,
     emit: (event) => write({ kind: 'event', event }),
     onRead: (listener) => void socket.on('drain', listener),
   };
-  const answer = async (text: string): Promise<void> => {
-    const call = parseCall(text, form);
+  const respond = async (text: string): Promise<void> => {
+    const call = parseCall(text, codec);
     if (secret !== undefined && call?.secret !== secret) {
       socket.destroy();
       return;
@@ -144,33 +144,33 @@ function serveOne(socket: Socket, handler: CallHandler, options: ServeOptions): 
       if (call === undefined) throw new Error('this is not a valid request');
       write({ kind: 'result', result: (await handler(call, context)) ?? null });
     } catch (error) {
-      write({ kind: 'error', ...failureOf(error) });
+      write({ kind: 'error', ...toErrorPayload(error) });
     }
     socket.end();
   };
-  let isAsked = false;
+  let hasCall = false;
   let isProven = secret === undefined;
   socket.on('error', () => undefined);
-  const leave = (): void => gone.abort(new Error('the caller is gone'));
-  socket.on('close', leave);
+  const abortCall = (): void => disconnect.abort(new Error('the caller is gone'));
+  socket.on('close', abortCall);
   socket.on('end', () => {
-    leave();
-    if (!isAsked) socket.destroy();
+    abortCall();
+    if (!hasCall) socket.destroy();
   });
   readLines(socket, callMax, (text) => {
-    const challenge = isProven || isAsked ? undefined : challengeOf(text);
+    const challenge = isProven || hasCall ? undefined : parseChallenge(text);
     if (secret !== undefined && challenge !== undefined) {
       isProven = true;
-      socket.write(`${JSON.stringify({ proof: proofOf(secret, challenge) })}\n`);
+      socket.write(`${JSON.stringify({ proof: computeProof(secret, challenge) })}\n`);
       return;
     }
-    if (!isAsked) void answer(text);
-    isAsked = true;
+    if (!hasCall) void respond(text);
+    hasCall = true;
   });
 }
 
 /** Returns undefined if the line is a call instead of a challenge, because older callers send no challenge. */
-function challengeOf(text: string): string | undefined {
+function parseChallenge(text: string): string | undefined {
   try {
     const { challenge } = JSON.parse(text) as { challenge?: unknown };
     return typeof challenge === 'string' ? challenge : undefined;
@@ -179,21 +179,21 @@ function challengeOf(text: string): string | undefined {
   }
 }
 
-function proofOf(secret: string, challenge: string): string {
+function computeProof(secret: string, challenge: string): string {
   return createHmac('sha256', secret).update(challenge).digest('hex');
 }
 
-function parseCall(text: string, form: CallForm): Call | undefined {
+function parseCall(text: string, codec: CallForm): Call | undefined {
   try {
-    return form.readCall(JSON.parse(text));
+    return codec.readCall(JSON.parse(text));
   } catch {
     return undefined;
   }
 }
 
-function failureOf(error: unknown): Failure {
-  const known: Partial<Failure> = error instanceof CodedError ? error : {};
-  const { code = 'E_FAILED', remedies = [], details = {} } = known;
+function toErrorPayload(error: unknown): ErrorPayload {
+  const coded: Partial<ErrorPayload> = error instanceof CodedError ? error : {};
+  const { code = 'E_FAILED', remedies = [], details = {} } = coded;
   return { code, message: errorMessage(error), remedies, details };
 }
 
@@ -201,7 +201,7 @@ function failureOf(error: unknown): Failure {
 export class CallError extends CodedError {
   readonly remedies: readonly Remedy[];
 
-  constructor({ code, message, remedies, details }: Failure) {
+  constructor({ code, message, remedies, details }: ErrorPayload) {
     super(code, message, { details });
     this.remedies = remedies;
   }
@@ -221,13 +221,13 @@ export class UnprovenError extends CodedError<'E_UNPROVEN'> {
  * The server must prove within `withinMs` that it knows the secret. `secret` is not called until
  * the server responds.
  */
-type Proof = { readonly secret: () => string; readonly withinMs: number };
+type ProofOptions = { readonly secret: () => string; readonly withinMs: number };
 
 type SendOptions = {
   readonly onEvent?: (event: unknown) => void;
   readonly signal?: AbortSignal | undefined;
   readonly form?: CallForm;
-  readonly proof?: Proof;
+  readonly proof?: ProofOptions;
 };
 
 /**
@@ -238,42 +238,42 @@ type SendOptions = {
  */
 export function sendCall(
   path: string,
-  prepare: () => Call,
+  buildCall: () => Call,
   options: SendOptions = {},
 ): Promise<unknown> {
-  const { onEvent, signal, form = usualForm, proof } = options;
+  const { onEvent, signal, form: codec = defaultCodec, proof } = options;
   // A signal that is already aborted does not notify listeners that are added later.
   if (signal?.aborted === true) return Promise.reject(new Error('cancelled'));
   return new Promise((resolve, reject) => {
-    const place = shortPath(path);
-    const socket = connect(place.path);
+    const socketPath = shortenSocketPath(path);
+    const socket = connect(socketPath.path);
     const cancel = (): void => void socket.destroy(new Error('cancelled'));
     signal?.addEventListener('abort', cancel, { once: true });
     const send = (): void => {
       try {
-        socket.write(`${JSON.stringify(form.writeCall(prepare()))}\n`);
+        socket.write(`${JSON.stringify(codec.writeCall(buildCall()))}\n`);
       } catch (error) {
         socket.destroy(error as Error);
       }
     };
-    const doubt = proof === undefined ? undefined : new Doubt(socket, proof);
-    socket.on('connect', () => (doubt === undefined ? send() : doubt.challenge()));
+    const handshake = proof === undefined ? undefined : new Handshake(socket, proof);
+    socket.on('connect', () => (handshake === undefined ? send() : handshake.challenge()));
     socket.on('error', (error) => {
-      const isLost = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '');
-      reject(isLost && doubt?.isOver === false ? new UnprovenError() : error);
+      const isConnectionLost = ['ECONNRESET', 'EPIPE'].includes(systemErrorCode(error) ?? '');
+      reject(isConnectionLost && handshake?.isOver === false ? new UnprovenError() : error);
     });
     socket.on('close', () => {
-      place.release();
+      socketPath.release();
       signal?.removeEventListener('abort', cancel);
-      if (doubt?.isOver === false) reject(new UnprovenError());
+      if (handshake?.isOver === false) reject(new UnprovenError());
       reject(new CodedError('ECONNRESET', 'the connection was closed before the response arrived'));
     });
-    readLines(socket, answerMax, (text) => {
-      if (doubt?.isOver === false) {
-        if (doubt.isEndedBy(text)) send();
+    readLines(socket, responseLengthMax, (text) => {
+      if (handshake?.isOver === false) {
+        if (handshake.isEndedBy(text)) send();
         return;
       }
-      const line = form.readLine(JSON.parse(text));
+      const line = codec.readLine(JSON.parse(text));
       if (line.kind === 'event') {
         onEvent?.(line.event);
         return;
@@ -289,13 +289,13 @@ export function sendCall(
  * The caller's side of the challenge. Closes the connection if the server fails to prove that it
  * knows the secret.
  */
-class Doubt {
+class Handshake {
   isOver = false;
   readonly #socket: Socket;
-  readonly #proof: Proof;
+  readonly #proof: ProofOptions;
   readonly #challenge = randomBytes(32).toString('hex');
 
-  constructor(socket: Socket, proof: Proof) {
+  constructor(socket: Socket, proof: ProofOptions) {
     this.#socket = socket;
     this.#proof = proof;
   }
@@ -309,7 +309,9 @@ class Doubt {
 
   isEndedBy(line: string): boolean {
     try {
-      const expected = JSON.stringify({ proof: proofOf(this.#proof.secret(), this.#challenge) });
+      const expected = JSON.stringify({
+        proof: computeProof(this.#proof.secret(), this.#challenge),
+      });
       this.isOver = line === expected;
       if (!this.isOver) this.#socket.destroy();
     } catch (error) {
@@ -320,13 +322,13 @@ class Doubt {
 }
 
 /** Calls `onLine` for each complete line, but never after the socket is destroyed. */
-function readLines(socket: Socket, lineMax: number, onLine: (line: string) => void): void {
-  let rest = '';
+function readLines(socket: Socket, lineLengthMax: number, onLine: (line: string) => void): void {
+  let partialLine = '';
   socket.setEncoding('utf8');
   socket.on('data', (chunk: string) => {
-    const lines = (rest + chunk).split('\n');
-    rest = lines.pop() ?? '';
-    if (rest.length > lineMax) socket.destroy();
+    const lines = (partialLine + chunk).split('\n');
+    partialLine = lines.pop() ?? '';
+    if (partialLine.length > lineLengthMax) socket.destroy();
     for (const line of lines) if (!socket.destroyed) onLine(line);
   });
 }
@@ -338,45 +340,45 @@ const pathBytesMax = 107;
  * silently truncate. The alias is valid until `release()`. Abstract socket names start with NUL and
  * have no directory. Throws if the directory does not exist (unix(7)).
  */
-function shortPath(path: string): { readonly path: string; release(): void } {
+function shortenSocketPath(path: string): { readonly path: string; release(): void } {
   if (path.startsWith('\0') || Buffer.byteLength(path) <= pathBytesMax) {
     return { path, release: () => undefined };
   }
-  const folder = openSync(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);
+  const dirFd = openSync(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);
   return {
-    path: `/proc/self/fd/${folder}/${basename(path)}`,
-    release: () => closeSync(folder),
+    path: `/proc/self/fd/${dirFd}/${basename(path)}`,
+    release: () => closeSync(dirFd),
   };
 }
 
 /** Validates the JSON parameters of a call. A program of another version may send different parameters. */
 export class CallParams {
-  readonly #call: string;
-  readonly #given: Readonly<Record<string, unknown>>;
-  readonly #refusal: (problem: string) => Error;
+  readonly #method: string;
+  readonly #params: Readonly<Record<string, unknown>>;
+  readonly #createError: (problem: string) => Error;
 
   /**
    * `createError` builds the error for an invalid parameter from a text such as
    * `needs a string as "node" for act, but got 1`.
    */
   constructor(
-    call: string,
-    given: Readonly<Record<string, unknown>>,
-    refusal: (problem: string) => Error,
+    method: string,
+    params: Readonly<Record<string, unknown>>,
+    createError: (problem: string) => Error,
   ) {
-    this.#call = call;
-    this.#given = given;
-    this.#refusal = refusal;
+    this.#method = method;
+    this.#params = params;
+    this.#createError = createError;
   }
 
   /** Returns a parameter without validating it. */
   any(name: string): unknown {
-    return this.#given[name];
+    return this.#params[name];
   }
 
   text(name: string): string {
-    const value = this.#given[name];
-    return typeof value === 'string' ? value : this.#refuse(name, 'a string');
+    const value = this.#params[name];
+    return typeof value === 'string' ? value : this.#reject(name, 'a string');
   }
 
   optionalText(name: string): string | undefined {
@@ -384,8 +386,10 @@ export class CallParams {
   }
 
   oneOf<T extends string>(name: string, values: readonly T[]): T {
-    const value = this.#given[name];
-    return values.find((one) => one === value) ?? this.#refuse(name, `one of ${values.join(' ')}`);
+    const value = this.#params[name];
+    return (
+      values.find((item) => item === value) ?? this.#reject(name, `one of ${values.join(' ')}`)
+    );
   }
 
   /** Returns false if the parameter is absent. */
@@ -395,44 +399,46 @@ export class CallParams {
 
   optionalFlag(name: string): boolean | undefined {
     if (this.#isAbsent(name)) return undefined;
-    const value = this.#given[name];
-    return typeof value === 'boolean' ? value : this.#refuse(name, 'true or false');
+    const value = this.#params[name];
+    return typeof value === 'boolean' ? value : this.#reject(name, 'true or false');
   }
 
   wholeNumber(name: string): number {
-    const value = this.#given[name];
-    return Number.isSafeInteger(value) ? (value as number) : this.#refuse(name, 'an integer');
+    const value = this.#params[name];
+    return Number.isSafeInteger(value) ? (value as number) : this.#reject(name, 'an integer');
   }
 
   optionalNumber(name: string): number | undefined {
     if (this.#isAbsent(name)) return undefined;
-    const value = this.#given[name];
-    return typeof value === 'number' ? value : this.#refuse(name, 'a number');
+    const value = this.#params[name];
+    return typeof value === 'number' ? value : this.#reject(name, 'a number');
   }
 
   optionalTexts(name: string): readonly string[] | undefined {
     if (this.#isAbsent(name)) return undefined;
-    const value = this.#given[name];
-    const isList = Array.isArray(value) && value.every((one) => typeof one === 'string');
-    return isList ? value : this.#refuse(name, 'a list of strings');
+    const value = this.#params[name];
+    const isList = Array.isArray(value) && value.every((item) => typeof item === 'string');
+    return isList ? value : this.#reject(name, 'a list of strings');
   }
 
   /** Returns the parameters in a nested object. */
   inner(name: string): CallParams {
-    const value = this.#given[name];
+    const value = this.#params[name];
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
     return isObject
-      ? new CallParams(this.#call, value as Readonly<Record<string, unknown>>, this.#refusal)
-      : this.#refuse(name, 'an object');
+      ? new CallParams(this.#method, value as Readonly<Record<string, unknown>>, this.#createError)
+      : this.#reject(name, 'an object');
   }
 
   #isAbsent(name: string): boolean {
-    const value = this.#given[name];
+    const value = this.#params[name];
     return value === undefined || value === null;
   }
 
-  #refuse(name: string, needed: string): never {
-    const found = JSON.stringify(this.#given[name] ?? null).slice(0, 100);
-    throw this.#refusal(`needs ${needed} as "${name}" for ${this.#call}, but got ${found}`);
+  #reject(name: string, expected: string): never {
+    const actual = JSON.stringify(this.#params[name] ?? null).slice(0, 100);
+    throw this.#createError(
+      `needs ${expected} as "${name}" for ${this.#method}, but got ${actual}`,
+    );
   }
 }

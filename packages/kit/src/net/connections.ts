@@ -10,8 +10,8 @@ import { networkOf } from './hosts.js';
 export const ownDescriptors = 150;
 
 export class Connections {
-  readonly #most: number;
-  readonly #mostPerAddress: number;
+  readonly #connectionsMax: number;
+  readonly #connectionsPerAddressMax: number;
   /**
    * The underlying TCP sockets. They include those in a TLS handshake, which the HTTP servers do
    * not know about yet.
@@ -20,56 +20,56 @@ export class Connections {
   /** Sockets without a complete request, oldest first, each with its `bytesRead` at the time it started waiting. */
   readonly #waiting = new Map<Socket, number>();
   /** The response to each socket's latest complete request. */
-  readonly #answering = new WeakMap<Socket, ServerResponse>();
-  readonly #perAddress = new Map<string, number>();
+  readonly #latestResponses = new WeakMap<Socket, ServerResponse>();
+  readonly #countsByAddress = new Map<string, number>();
   /** Maps the TLS socket that a request refers to onto its underlying TCP socket. */
-  readonly #below = new WeakMap<Socket, Socket>();
-  readonly #byEnds = new Map<string, Socket>();
-  #isEnding = false;
+  readonly #tcpSockets = new WeakMap<Socket, Socket>();
+  readonly #socketsByEndpoints = new Map<string, Socket>();
+  #isDraining = false;
 
   /**
    * `most` limits the total number of connections, and `mostPerAddress` the number from one client,
    * where 0 means no limit.
    */
   constructor(options: { readonly most: number; readonly mostPerAddress: number }) {
-    this.#most = options.most;
-    this.#mostPerAddress = options.mostPerAddress;
+    this.#connectionsMax = options.most;
+    this.#connectionsPerAddressMax = options.mostPerAddress;
   }
 
   add(socket: Socket): void {
     const address = networkOf(socket.remoteAddress);
-    const count = (this.#perAddress.get(address) ?? 0) + 1;
-    if (this.#mostPerAddress > 0 && count > this.#mostPerAddress) {
+    const count = (this.#countsByAddress.get(address) ?? 0) + 1;
+    if (this.#connectionsPerAddressMax > 0 && count > this.#connectionsPerAddressMax) {
       socket.destroy();
       return;
     }
-    const ends = endsOf(socket);
-    this.#perAddress.set(address, count);
+    const endpoints = endpointKey(socket);
+    this.#countsByAddress.set(address, count);
     this.#sockets.add(socket);
     this.#waiting.set(socket, 0);
-    this.#byEnds.set(ends, socket);
+    this.#socketsByEndpoints.set(endpoints, socket);
     socket.once('close', () => {
-      const left = (this.#perAddress.get(address) ?? 1) - 1;
-      if (left > 0) this.#perAddress.set(address, left);
-      else this.#perAddress.delete(address);
+      const remaining = (this.#countsByAddress.get(address) ?? 1) - 1;
+      if (remaining > 0) this.#countsByAddress.set(address, remaining);
+      else this.#countsByAddress.delete(address);
       this.#sockets.delete(socket);
       this.#waiting.delete(socket);
-      this.#byEnds.delete(ends);
+      this.#socketsByEndpoints.delete(endpoints);
     });
-    if (this.#sockets.size <= this.#most) return;
-    for (const longest of this.#waiting.keys()) {
+    if (this.#sockets.size <= this.#connectionsMax) return;
+    for (const oldest of this.#waiting.keys()) {
       // The 'close' event fires later. A connection that arrives before then must evict a different
       // socket.
-      this.#waiting.delete(longest);
-      longest.destroy();
+      this.#waiting.delete(oldest);
+      oldest.destroy();
       break;
     }
   }
 
   /** Records that a connection has completed its TLS handshake. */
   secured(socket: Socket): void {
-    const below = this.#byEnds.get(endsOf(socket));
-    if (below !== undefined) this.#below.set(socket, below);
+    const tcpSocket = this.#socketsByEndpoints.get(endpointKey(socket));
+    if (tcpSocket !== undefined) this.#tcpSockets.set(socket, tcpSocket);
   }
 
   /**
@@ -77,26 +77,27 @@ export class Connections {
    * complete until its response is sent.
    */
   asked(request: IncomingMessage, response: ServerResponse): void {
-    const socket = this.#below.get(request.socket) ?? request.socket;
+    const socket = this.#tcpSockets.get(request.socket) ?? request.socket;
     const { headers } = request;
-    const isWhole =
+    const isComplete =
       headers['transfer-encoding'] === undefined && (headers['content-length'] ?? '0') === '0';
-    const onWhole = (): void => {
-      this.#answering.set(socket, response);
+    const onComplete = (): void => {
+      this.#latestResponses.set(socket, response);
       this.#waiting.delete(socket);
     };
-    if (isWhole) onWhole();
-    else request.once('end', onWhole);
+    if (isComplete) onComplete();
+    else request.once('end', onComplete);
     response.once('close', () => {
       // A response may finish before its request does, and a pipelined request may already be complete.
-      request.off('end', onWhole);
-      if (this.#answering.get(socket) === response && !socket.destroyed) this.#wait(request.socket);
+      request.off('end', onComplete);
+      if (this.#latestResponses.get(socket) === response && !socket.destroyed)
+        this.#markWaiting(request.socket);
     });
   }
 
   /** Exempts a connection from eviction, because its client is known and wanted. */
   keep(socket: Socket): void {
-    this.#waiting.delete(this.#below.get(socket) ?? socket);
+    this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
   }
 
   /**
@@ -104,8 +105,8 @@ export class Connections {
    * the end of the eviction queue.
    */
   answered(socket: Socket): void {
-    this.#waiting.delete(this.#below.get(socket) ?? socket);
-    this.#wait(socket);
+    this.#waiting.delete(this.#tcpSockets.get(socket) ?? socket);
+    this.#markWaiting(socket);
   }
 
   /**
@@ -113,9 +114,9 @@ export class Connections {
    * has already been served closes immediately, unless its next request has started to arrive.
    */
   endIdle(): void {
-    this.#isEnding = true;
-    for (const [socket, heard] of this.#waiting) {
-      if (heard > 0 && socket.bytesRead === heard) socket.destroy();
+    this.#isDraining = true;
+    for (const [socket, bytesReadBefore] of this.#waiting) {
+      if (bytesReadBefore > 0 && socket.bytesRead === bytesReadBefore) socket.destroy();
     }
   }
 
@@ -123,15 +124,15 @@ export class Connections {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #wait(socket: Socket): void {
-    const below = this.#below.get(socket) ?? socket;
-    if (!this.#sockets.has(below)) return;
-    if (this.#isEnding) socket.destroySoon();
-    else this.#waiting.set(below, below.bytesRead);
+  #markWaiting(socket: Socket): void {
+    const tcpSocket = this.#tcpSockets.get(socket) ?? socket;
+    if (!this.#sockets.has(tcpSocket)) return;
+    if (this.#isDraining) socket.destroySoon();
+    else this.#waiting.set(tcpSocket, tcpSocket.bytesRead);
   }
 }
 
 /** The key includes both endpoints, because a client may connect from one port to two of ours. */
-function endsOf({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
+function endpointKey({ localAddress, localPort, remoteAddress, remotePort }: Socket): string {
   return [localAddress, localPort, remoteAddress, remotePort].join(' ');
 }

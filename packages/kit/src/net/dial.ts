@@ -28,32 +28,32 @@ export type Dialling = {
 
 /** Returns this node's address for a value of CORRAL_DIAL, or undefined if the value is missing or malformed. */
 export function homeFrom(value: string | undefined): string | undefined {
-  const [cluster, node] = numbersOf(value) ?? [];
+  const [cluster, node] = parseDialValue(value) ?? [];
   return cluster === undefined ? undefined : `127.${cluster}.0.${node}`;
 }
 
-const allOrOwn = ['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost'];
+const wildcardAndLoopbackHosts = ['0.0.0.0', '::', '127.0.0.1', '::1', 'localhost'];
 
 /** On a node that has its own `nodeAddress`, maps wildcard and loopback hosts to that address. */
-export function hostHere(host: string, home: string | undefined): string {
-  return home !== undefined && allOrOwn.includes(host) ? home : host;
+export function hostHere(host: string, nodeAddress: string | undefined): string {
+  return nodeAddress !== undefined && wildcardAndLoopbackHosts.includes(host) ? nodeAddress : host;
 }
 
 /** Creates the dial map for a value of CORRAL_DIAL. A missing or malformed value leaves addresses unchanged. */
 export function dialMapFrom(value: string | undefined): DialMap {
-  const numbers = numbersOf(value);
+  const numbers = parseDialValue(value);
   if (numbers === undefined) return (host) => host;
   const [cluster, source] = numbers;
   const prefixes = [0, clientNumber].map((number) => `127.${cluster}.${number}.`);
   return (host) => {
-    const prefix = prefixes.find((one) => host.startsWith(one));
+    const prefix = prefixes.find((candidate) => host.startsWith(candidate));
     if (prefix === undefined) return host;
     const target = host.slice(prefix.length);
     return `127.${cluster}.${target === source ? 0 : source}.${target}`;
   };
 }
 
-function numbersOf(value: string | undefined): readonly [string, string] | undefined {
+function parseDialValue(value: string | undefined): readonly [string, string] | undefined {
   const [, cluster = '256', node = '256'] = /^(\d{1,3})\.(\d{1,3})$/.exec(value ?? '') ?? [];
   return Number(cluster) > 255 || Number(node) > 255 ? undefined : [cluster, node];
 }

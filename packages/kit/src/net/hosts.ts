@@ -10,7 +10,7 @@ import type { PeerCertificate } from 'node:tls';
  */
 export const listenBacklog = 65_535;
 
-const refuse = (): never => {
+const throwNoCompiler = (): never => {
   throw new Error('this server compiles no schemas: give it compilers first');
 };
 
@@ -18,7 +18,9 @@ const refuse = (): never => {
  * A value for Fastify's `schemaController` option that avoids loading its schema compilers. They
  * take longer to load than Fastify itself, and none of our routes has a schema.
  */
-export const schemaless = { compilersFactory: { buildValidator: refuse, buildSerializer: refuse } };
+export const schemaless = {
+  compilersFactory: { buildValidator: throwNoCompiler, buildSerializer: throwNoCompiler },
+};
 
 /** Formats a host for a URL by putting an IPv6 address in brackets. */
 export function bracketed(host: string): string {
@@ -36,7 +38,7 @@ export function unbracketed(hostname: string): string {
  */
 export function serverIdentity(
   host: string,
-  takesAny = false,
+  skipVerify = false,
 ): {
   readonly servername: string;
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
@@ -46,8 +48,8 @@ export function serverIdentity(
     // An IP address must not be sent as the SNI name (RFC 6066). It is only checked against the
     // certificate.
     servername: isIP(host) === 0 ? host : '',
-    checkServerIdentity: (_dialled, certificate) => checkServerIdentity(host, certificate),
-    ...(takesAny ? { rejectUnauthorized: false } : {}),
+    checkServerIdentity: (_dialedHost, certificate) => checkServerIdentity(host, certificate),
+    ...(skipVerify ? { rejectUnauthorized: false } : {}),
   };
 }
 
@@ -58,7 +60,9 @@ export function serverIdentity(
  */
 export function networkOf(address = ''): string {
   if (!address.includes(':') || address.startsWith('::ffff:')) return address;
-  const [front = [], back = []] = address.split('::').map((part) => part.split(':'));
-  const zeros = Array.from({ length: 8 - front.length - back.length }, () => '0');
-  return [...front, ...zeros, ...back].slice(0, 4).join(':');
+  const [leadingGroups = [], trailingGroups = []] = address
+    .split('::')
+    .map((part) => part.split(':'));
+  const zeros = Array.from({ length: 8 - leadingGroups.length - trailingGroups.length }, () => '0');
+  return [...leadingGroups, ...zeros, ...trailingGroups].slice(0, 4).join(':');
 }

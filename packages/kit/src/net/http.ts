@@ -47,38 +47,41 @@ export type HttpAnswer = {
  * The options plus Node's HTTP and DNS functions. Those are loaded on first use, because most
  * programs that start at boot never send a request.
  */
-type Asking = HttpOptions & {
+type HttpContext = HttpOptions & {
   readonly httpRequest: typeof http.request;
   readonly httpsRequest: typeof https.request;
   readonly lookup: typeof dns.lookup;
 };
 
-async function prepared(options: HttpOptions): Promise<Asking> {
-  const [plain, secure, names] = await Promise.all([
+async function loadHttpContext(options: HttpOptions): Promise<HttpContext> {
+  const [httpModule, httpsModule, dnsModule] = await Promise.all([
     import('node:http'),
     import('node:https'),
     import('node:dns'),
   ]);
-  const { lookup } = names;
-  return { ...options, httpRequest: plain.request, httpsRequest: secure.request, lookup };
+  const { lookup } = dnsModule;
+  return { ...options, httpRequest: httpModule.request, httpsRequest: httpsModule.request, lookup };
 }
 
 /** Cached because each context is built from more than a hundred trusted certificates. */
-const contexts = new WeakMap<() => readonly string[], SecureContext>();
+const secureContexts = new WeakMap<() => readonly string[], SecureContext>();
 
 const redirectsMax = 10;
 
 /** Sends a request and follows redirects. Rejects with the system error or the abort reason. */
-export async function httpExchange(given: HttpOptions, asked: HttpRequest): Promise<HttpAnswer> {
-  const options = await prepared(given);
-  let { url } = asked;
+export async function httpExchange(
+  httpOptions: HttpOptions,
+  request: HttpRequest,
+): Promise<HttpAnswer> {
+  const options = await loadHttpContext(httpOptions);
+  let { url } = request;
   for (let hop = 0; hop <= redirectsMax; hop += 1) {
-    const response = await open(options, { ...asked, url }, hop > 0);
+    const response = await openRequest(options, { ...request, url }, hop > 0);
     const { statusCode = 0, headers } = response;
-    const body = await readBody(response, asked.bytesMax, options);
+    const body = await readBody(response, request.bytesMax, options);
     const { location } = headers;
     if (statusCode >= 300 && statusCode < 400 && location !== undefined) {
-      url = redirected(location, url, options);
+      url = resolveRedirect(location, url, options);
       continue;
     }
     return { status: statusCode, headers, body };
@@ -86,9 +89,9 @@ export async function httpExchange(given: HttpOptions, asked: HttpRequest): Prom
   throw new Error(`more than ${redirectsMax} redirects`);
 }
 
-function redirected(location: string, from: string, options: HttpOptions): string {
+function resolveRedirect(location: string, from: string, options: HttpOptions): string {
   const target = new URL(location, from);
-  if (!isAllowedRedirect(new URL(from), target)) throw forbidden(target.href, options);
+  if (!isAllowedRedirect(new URL(from), target)) throw forbiddenRedirectError(target.href, options);
   return target.href;
 }
 
@@ -102,9 +105,9 @@ export function isAllowedRedirect(from: URL, to: URL): boolean {
   return isHttp && (to.hostname === from.hostname || !isLinkLocal(unbracketed(to.hostname)));
 }
 
-function forbidden(target: string, { words }: HttpOptions): Error {
+function forbiddenRedirectError(target: string, { words: labels }: HttpOptions): Error {
   return new Error(
-    `${words.service} redirects to ${withoutPassword(target)}, which is not followed`,
+    `${labels.service} redirects to ${withoutPassword(target)}, which is not followed`,
   );
 }
 
@@ -116,31 +119,32 @@ function isLinkLocal(address: string): boolean {
  * A DNS lookup that rejects link-local addresses. It checks the exact address that will be dialed,
  * because a name may resolve differently the next time.
  */
-function guardedLookup(asking: Asking): LookupFunction {
+function guardedLookup(context: HttpContext): LookupFunction {
   return (host, options, done) => {
-    asking.lookup(host, { ...options, all: true }, (error, found) => {
-      const bad = error === null && found.some(({ address }) => isLinkLocal(address));
-      const [first] = found;
-      if (error !== null || bad) done(error ?? forbidden(host, asking), '', 4);
-      else if (options.all === true) done(null, found);
+    context.lookup(host, { ...options, all: true }, (error, addresses) => {
+      const hasLinkLocal = error === null && addresses.some(({ address }) => isLinkLocal(address));
+      const [first] = addresses;
+      if (error !== null || hasLinkLocal)
+        done(error ?? forbiddenRedirectError(host, context), '', 4);
+      else if (options.all === true) done(null, addresses);
       else done(null, first?.address ?? '', first?.family);
     });
   };
 }
 
-async function open(
-  options: Asking,
-  { method, url, headers: own = {}, body, signal }: HttpRequest,
+async function openRequest(
+  options: HttpContext,
+  { method, url, headers: extraHeaders = {}, body, signal }: HttpRequest,
   isRedirected: boolean,
 ): Promise<IncomingMessage> {
   const { httpRequest, httpsRequest } = options;
   const target = new URL(url);
-  const authorization = basic(target);
+  const authorization = basicAuthHeader(target);
   // The credentials are meant only for the server, so remove them from the URL.
   target.username = target.password = '';
-  const secure = target.protocol === 'https:';
+  const isHttps = target.protocol === 'https:';
   const headers: Record<string, string | number> = {
-    ...own,
+    ...extraHeaders,
     Host: target.host,
     Connection: 'close',
     ...(authorization === undefined ? {} : { Authorization: authorization }),
@@ -151,37 +155,42 @@ async function open(
   if (isRedirected) base.lookup = guardedLookup(options);
   const path = target.pathname + target.search;
   const proxyText = options.proxyFor(target);
-  const proxy = proxyText === undefined ? undefined : readProxy(proxyText, options);
-  const at = (url: URL): { host: string; port: number } => ({
+  const proxy = proxyText === undefined ? undefined : parseProxy(proxyText, options);
+  const dialTarget = (url: URL): { host: string; port: number } => ({
     host: options.dialMap(unbracketed(url.hostname)),
     port: Number(url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : url.port),
   });
-  if (secure) {
+  if (isHttps) {
     const identity = serverIdentity(unbracketed(target.hostname));
-    const tls = { secureContext: contextOf(options), ...identity };
+    const tls = { secureContext: getSecureContext(options), ...identity };
     if (proxy === undefined) {
-      return send(httpsRequest({ ...base, ...at(target), ...tls, path }), body);
+      return send(httpsRequest({ ...base, ...dialTarget(target), ...tls, path }), body);
     }
-    const socket = await tunnel({ ...proxy, ...at(proxy.url) }, target, signal, options);
+    const socket = await openTunnel(
+      { ...proxy, ...dialTarget(proxy.url) },
+      target,
+      signal,
+      options,
+    );
     const createConnection = (): Socket => tlsConnect({ socket, ...tls });
     // An agent would dial the target itself instead of using the tunnel.
-    const tunnelled = { ...base, agent: undefined, path, createConnection };
-    return send(httpsRequest(tunnelled), body);
+    const tunnelOptions = { ...base, agent: undefined, path, createConnection };
+    return send(httpsRequest(tunnelOptions), body);
   }
   if (proxy !== undefined) {
     Object.assign(headers, proxy.headers);
-    const toProxy = { ...base, ...at(proxy.url), path: target.href };
-    const response = await send(proxy.ask(toProxy), body);
-    if (response.statusCode === 407) throw refusal(response, target.host, options);
+    const proxyOptions = { ...base, ...dialTarget(proxy.url), path: target.href };
+    const response = await send(proxy.ask(proxyOptions), body);
+    if (response.statusCode === 407) throw proxyError(response, target.host, options);
     return response;
   }
-  return send(httpRequest({ ...base, ...at(target), path }), body);
+  return send(httpRequest({ ...base, ...dialTarget(target), path }), body);
 }
 
-function contextOf({ trusted }: HttpOptions): SecureContext {
-  const made = contexts.get(trusted) ?? createSecureContext({ ca: [...trusted()] });
-  contexts.set(trusted, made);
-  return made;
+function getSecureContext({ trusted }: HttpOptions): SecureContext {
+  const secureContext = secureContexts.get(trusted) ?? createSecureContext({ ca: [...trusted()] });
+  secureContexts.set(trusted, secureContext);
+  return secureContext;
 }
 
 function send(request: ClientRequest, body: string | undefined): Promise<IncomingMessage> {
@@ -192,16 +201,16 @@ function send(request: ClientRequest, body: string | undefined): Promise<Incomin
   });
 }
 
-function tunnel(
+function openTunnel(
   proxy: Proxy & { readonly host: string; readonly port: number },
   target: URL,
   signal: AbortSignal | undefined,
   options: HttpOptions,
 ): Promise<Socket> {
   const authority = `${target.hostname}:${target.port === '' ? '443' : target.port}`;
-  const { host, port, ask, headers } = proxy;
+  const { host, port, ask: sendRequest, headers } = proxy;
   return new Promise((resolve, reject) => {
-    const request = ask({
+    const request = sendRequest({
       host,
       port,
       method: 'CONNECT',
@@ -216,21 +225,25 @@ function tunnel(
         return;
       }
       socket.destroy();
-      reject(refusal(response, authority, options));
+      reject(proxyError(response, authority, options));
     });
     request.on('error', reject);
     request.end();
   });
 }
 
-function refusal({ statusCode = 0 }: IncomingMessage, target: string, options: HttpOptions): Error {
-  const cure =
+function proxyError(
+  { statusCode = 0 }: IncomingMessage,
+  target: string,
+  options: HttpOptions,
+): Error {
+  const hint =
     statusCode === 407
       ? '. Specify its user and password: ' +
         `${options.words.proxySetting}http://USER:PASSWORD@HOST:PORT`
       : '';
   return new Error(
-    `the proxy responded with status ${statusCode} to the request for ${target}${cure}`,
+    `the proxy responded with status ${statusCode} to the request for ${target}${hint}`,
   );
 }
 
@@ -241,28 +254,28 @@ type Proxy = {
 };
 
 /** Returns the Basic authorization header for a URL's credentials, or undefined if it has none. */
-function basic({ username, password }: URL): string | undefined {
-  const user = [username, password].map(decodeURIComponent).join(':');
-  return user === ':' ? undefined : `Basic ${Buffer.from(user).toString('base64')}`;
+function basicAuthHeader({ username, password }: URL): string | undefined {
+  const credentials = [username, password].map(decodeURIComponent).join(':');
+  return credentials === ':' ? undefined : `Basic ${Buffer.from(credentials).toString('base64')}`;
 }
 
 /** Parses a proxy setting. The connection to the proxy itself is unencrypted unless the proxy's URL is https. */
-function readProxy(text: string, options: Asking): Proxy {
+function parseProxy(text: string, options: HttpContext): Proxy {
   const { httpRequest, httpsRequest } = options;
   const url = new URL(/^https?:\/\//i.test(text) ? text : `http://${text}`);
-  const authorization = basic(url);
+  const authorization = basicAuthHeader(url);
   const headers: Record<string, string> =
     authorization === undefined ? {} : { 'Proxy-Authorization': authorization };
   if (url.protocol === 'http:') return { url, headers, ask: httpRequest };
   const identity = serverIdentity(unbracketed(url.hostname));
-  const tls = { secureContext: contextOf(options), ...identity };
-  return { url, headers, ask: (asked) => httpsRequest({ ...asked, ...tls }) };
+  const tls = { secureContext: getSecureContext(options), ...identity };
+  return { url, headers, ask: (requestOptions) => httpsRequest({ ...requestOptions, ...tls }) };
 }
 
 async function readBody(
   response: IncomingMessage,
   bytesMax: number,
-  { words }: HttpOptions,
+  { words: labels }: HttpOptions,
 ): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -270,7 +283,7 @@ async function readBody(
     bytes += (chunk as Buffer).length;
     if (bytes > bytesMax) {
       const cause = new TooLargeError(bytesMax);
-      throw new Error(`the response from ${words.service} is ${cause.message}`, { cause });
+      throw new Error(`the response from ${labels.service} is ${cause.message}`, { cause });
     }
     chunks.push(chunk as Buffer);
   }

@@ -11,7 +11,7 @@ export type ListenAddress = {
   readonly isOptional?: boolean;
 };
 
-const lacksAddress = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT']);
+const missingAddressCodes = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT']);
 
 /** Both addresses that `localhost` can resolve to. */
 export function localhostAt(port: number): readonly ListenAddress[] {
@@ -84,8 +84,8 @@ export class Listener {
       try {
         await once(server.listen({ host, port }), 'listening');
       } catch (error) {
-        if (isOptional && lacksAddress.has(systemErrorCode(error) ?? '')) continue;
-        for (const bound of servers) bound.close();
+        if (isOptional && missingAddressCodes.has(systemErrorCode(error) ?? '')) continue;
+        for (const boundServer of servers) boundServer.close();
         throw error;
       }
       // A failed accept, for example when file descriptors run out, must not crash the process.

@@ -7,10 +7,10 @@ import type { Duplex } from 'node:stream';
  * when the other one aborts.
  */
 export function memoryConnection(): readonly [near: Duplex, far: Duplex] {
-  const [near, far] = duplexPair();
-  near.once('close', () => far.destroy());
-  far.once('close', () => {
-    if (!far.writableFinished) near.destroy();
+  const [clientEnd, serverEnd] = duplexPair();
+  clientEnd.once('close', () => serverEnd.destroy());
+  serverEnd.once('close', () => {
+    if (!serverEnd.writableFinished) clientEnd.destroy();
   });
-  return [near, far];
+  return [clientEnd, serverEnd];
 }

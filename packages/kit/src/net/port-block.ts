@@ -5,27 +5,27 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { systemErrorCode } from '../errors/errors.js';
 
-const [blocks, portsEach] = [100, 100] as const;
+const [blockCount, portsPerBlock] = [100, 100] as const;
 /** The number of usable ports in a block. */
-export const blockPortsMax = portsEach - 1;
+export const blockPortsMax = portsPerBlock - 1;
 
 /**
  * Claims a block at or above `firstPort` and returns its first port. If no block is free, shares
  * another process's block.
  */
 export async function claimPortBlock(firstPort: number, seed: number): Promise<number> {
-  const firstOf = (i: number): number => firstPort + ((seed + i) % blocks) * portsEach;
-  for (let i = 0; i < blocks; i += 1) {
+  const blockStart = (i: number): number => firstPort + ((seed + i) % blockCount) * portsPerBlock;
+  for (let i = 0; i < blockCount; i += 1) {
     const server = createServer().unref();
     try {
       await once(
-        server.listen({ host: '127.0.0.1', port: firstOf(i) + blockPortsMax }),
+        server.listen({ host: '127.0.0.1', port: blockStart(i) + blockPortsMax }),
         'listening',
       );
-      return firstOf(i);
+      return blockStart(i);
     } catch (error) {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
     }
   }
-  return firstOf(0);
+  return blockStart(0);
 }

@@ -2,23 +2,23 @@
 // the matching handler.
 import type { Socket } from 'node:net';
 
-type ToNode = (socket: Socket) => void;
+type Http1Handler = (socket: Socket) => void;
 /**
  * Serves an HTTP/2 connection from which `firstBytes` have been read. `toNodeServer` passes an
  * HTTP/1.1 connection to Node's server.
  */
-export type TakeHttp2 = (socket: Socket, firstBytes: Buffer, toNode: ToNode) => void;
+export type TakeHttp2 = (socket: Socket, firstBytes: Buffer, toNodeServer: Http1Handler) => void;
 
 /** The start of the HTTP/2 connection preface. No HTTP/1.1 method starts with these bytes. */
-const beginning = Buffer.from('PRI');
+const http2Prefix = Buffer.from('PRI');
 /** How long to wait for the rest of `http2Prefix` after part of it has arrived. */
-const restMs = 30_000;
+const prefixTimeoutMs = 30_000;
 const noBytes = Buffer.alloc(0);
 
 export class Protocols {
   readonly #idleMs: number;
   readonly #onHttp2: (socket: Socket) => void;
-  #take: TakeHttp2 | undefined;
+  #http2Handler: TakeHttp2 | undefined;
   /** HTTP/2 connections that arrived before a handler was set. */
   #waiting: Parameters<TakeHttp2>[] = [];
 
@@ -32,34 +32,35 @@ export class Protocols {
   }
 
   /** Sets the handler for HTTP/2 connections, and passes it those that were waiting. */
-  serve(take: TakeHttp2): void {
-    this.#take = take;
+  serve(handler: TakeHttp2): void {
+    this.#http2Handler = handler;
     for (const [socket, ...rest] of this.#waiting.splice(0)) {
-      if (!socket.destroyed) take(socket, ...rest);
+      if (!socket.destroyed) handler(socket, ...rest);
     }
   }
 
   /** Detects a connection's protocol. For HTTP/1.1, calls `onHttp1` with the bytes read so far. */
   choose(
     socket: Socket,
-    toNode: ToNode,
-    toHttp1: (firstBytes: Buffer) => void,
-    before: Buffer = noBytes,
+    toNodeServer: Http1Handler,
+    onHttp1: (firstBytes: Buffer) => void,
+    buffered: Buffer = noBytes,
   ): void {
-    waitForMore(socket, before.length === 0 ? this.#idleMs : restMs, (more) => {
-      const bytes = before.length === 0 ? more : Buffer.concat([before, more]);
-      const known = Math.min(bytes.length, beginning.length);
-      if (bytes.compare(beginning, 0, known, 0, known) !== 0) toHttp1(bytes);
-      else if (known < beginning.length) this.choose(socket, toNode, toHttp1, bytes);
-      else this.#begin(socket, bytes, toNode);
+    waitForData(socket, buffered.length === 0 ? this.#idleMs : prefixTimeoutMs, (chunk) => {
+      const bytes = buffered.length === 0 ? chunk : Buffer.concat([buffered, chunk]);
+      const comparedLength = Math.min(bytes.length, http2Prefix.length);
+      if (bytes.compare(http2Prefix, 0, comparedLength, 0, comparedLength) !== 0) onHttp1(bytes);
+      else if (comparedLength < http2Prefix.length)
+        this.choose(socket, toNodeServer, onHttp1, bytes);
+      else this.#dispatchHttp2(socket, bytes, toNodeServer);
     });
   }
 
-  #begin(...connection: Parameters<TakeHttp2>): void {
+  #dispatchHttp2(...connection: Parameters<TakeHttp2>): void {
     const [socket] = connection;
     this.#onHttp2(socket);
-    if (this.#take !== undefined) {
-      this.#take(...connection);
+    if (this.#http2Handler !== undefined) {
+      this.#http2Handler(...connection);
       return;
     }
     socket.on('error', () => undefined);
@@ -68,14 +69,14 @@ export class Protocols {
   }
 }
 
-function waitForMore(socket: Socket, patienceMs: number, onMore: (more: Buffer) => void): void {
-  const giveUp = (): void => void socket.destroy();
+function waitForData(socket: Socket, timeoutMs: number, onData: (chunk: Buffer) => void): void {
+  const destroySocket = (): void => void socket.destroy();
   const events = ['timeout', 'error', 'end'];
-  for (const event of events) socket.on(event, giveUp);
-  socket.setTimeout(patienceMs);
-  socket.once('data', (more: Buffer) => {
-    for (const event of events) socket.off(event, giveUp);
+  for (const event of events) socket.on(event, destroySocket);
+  socket.setTimeout(timeoutMs);
+  socket.once('data', (chunk: Buffer) => {
+    for (const event of events) socket.off(event, destroySocket);
     socket.setTimeout(0);
-    onMore(more);
+    onData(chunk);
   });
 }

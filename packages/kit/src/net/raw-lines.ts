@@ -14,12 +14,15 @@ type Parse = (bytes: Buffer) => IncomingMessage | undefined;
 
 const blankLine = Buffer.from('\r\n\r\n');
 const [lineFeed, carriageReturn] = [10, 13];
-const rawByte = /[\x80-\xff]/g;
-const nothing = Buffer.alloc(0);
+const nonAsciiPattern = /[\x80-\xff]/g;
+const noBytes = Buffer.alloc(0);
 
 /** Percent-encodes the non-ASCII characters of `text`, in which each character stands for one byte. */
 export function encodeRaw(text: string): string {
-  return text.replace(rawByte, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
+  return text.replace(
+    nonAsciiPattern,
+    (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
 }
 
 /**
@@ -30,39 +33,39 @@ export function encodeRaw(text: string): string {
  */
 export function takeRawLines(server: Server): 'connection' | 'secureConnection' {
   const event = 'setSecureContext' in server ? 'secureConnection' : 'connection';
-  const toNode = server.listeners(event)[0] as (socket: Socket) => void;
-  let newest: IncomingMessage | undefined;
+  const toNodeServer = server.listeners(event)[0] as (socket: Socket) => void;
+  let latestRequest: IncomingMessage | undefined;
   server.prependListener('request', (request) => {
-    newest = request;
+    latestRequest = request;
   });
-  server.off(event, toNode);
+  server.off(event, toNodeServer);
   server.prependListener(event, (socket: Socket) => {
-    toNode.call(server, socket);
+    toNodeServer.call(server, socket);
     const onData = socket.listeners('data').at(-1) as (bytes: Buffer) => void;
-    const lines = new RawLines(socket, (bytes) => {
-      newest = undefined;
+    const encoder = new RequestLineEncoder(socket, (bytes) => {
+      latestRequest = undefined;
       onData(bytes);
-      return newest;
+      return latestRequest;
     });
     socket.off('data', onData);
-    socket.on('data', (bytes: Buffer) => lines.take(bytes));
+    socket.on('data', (bytes: Buffer) => encoder.take(bytes));
   });
   return event;
 }
 
 /** Encodes the request lines of one connection. */
-class RawLines {
+class RequestLineEncoder {
   readonly #socket: Socket;
   readonly #parse: Parse;
-  #isInLine = true;
+  #isInRequestLine = true;
   /** The last bytes of the current head or chunked body, kept because a blank line may span several packets. */
-  #last: Buffer = nothing;
+  #tail: Buffer = noBytes;
   /** The request whose body is being received. */
   #message: IncomingMessage | undefined;
   /** The number of body bytes still to come, or undefined if the body is chunked. */
-  #left: number | undefined;
+  #bodyBytesRemaining: number | undefined;
   /** Set when the parser and this class disagree about where a head or body ends. */
-  #isLost = false;
+  #isOutOfSync = false;
 
   constructor(socket: Socket, parse: Parse) {
     this.#socket = socket;
@@ -76,82 +79,91 @@ class RawLines {
         this.#socket.unshift(rest);
         return;
       }
-      rest = rest.subarray(this.#pass(rest));
+      rest = rest.subarray(this.#feed(rest));
     }
   }
 
   /** Feeds the next section of `bytes` to the parser, and returns its length. */
-  #pass(bytes: Buffer): number {
-    if (this.#isLost) {
+  #feed(bytes: Buffer): number {
+    if (this.#isOutOfSync) {
       this.#parse(bytes);
       return bytes.length;
     }
     return this.#message === undefined
-      ? this.#passHead(bytes)
-      : this.#passBody(bytes, this.#message);
+      ? this.#feedHead(bytes)
+      : this.#feedBody(bytes, this.#message);
   }
 
-  #passHead(bytes: Buffer): number {
-    const breaks = this.#last.length === 0 ? countBreaks(bytes) : 0;
-    if (breaks > 0) {
-      this.#parse(bytes.subarray(0, breaks));
-      return breaks;
+  #feedHead(bytes: Buffer): number {
+    const breakCount = this.#tail.length === 0 ? countLeadingLineBreaks(bytes) : 0;
+    if (breakCount > 0) {
+      this.#parse(bytes.subarray(0, breakCount));
+      return breakCount;
     }
-    const piece = this.#toBlankLine(bytes);
-    const message = this.#parse(this.#isInLine ? this.#encodeLine(piece) : piece);
-    this.#isLost = this.#last.equals(blankLine) !== (message !== undefined);
-    if (message !== undefined) this.#begin(message);
-    return piece.length;
+    const chunk = this.#takeThroughBlankLine(bytes);
+    const message = this.#parse(this.#isInRequestLine ? this.#encodeLine(chunk) : chunk);
+    this.#isOutOfSync = this.#tail.equals(blankLine) !== (message !== undefined);
+    if (message !== undefined) this.#startBody(message);
+    return chunk.length;
   }
 
-  #begin(message: IncomingMessage): void {
-    this.#isInLine = true;
-    this.#last = nothing;
+  #startBody(message: IncomingMessage): void {
+    this.#isInRequestLine = true;
+    this.#tail = noBytes;
     if (message.complete) return;
     const length = message.headers['content-length'];
     this.#message = message;
-    this.#left = length === undefined ? undefined : Number(length);
+    this.#bodyBytesRemaining = length === undefined ? undefined : Number(length);
   }
 
-  #passBody(bytes: Buffer, message: IncomingMessage): number {
-    const piece =
-      this.#left === undefined ? this.#toBlankLine(bytes) : bytes.subarray(0, this.#left);
-    this.#parse(piece);
-    if (this.#left !== undefined) this.#left -= piece.length;
+  #feedBody(bytes: Buffer, message: IncomingMessage): number {
+    const chunk =
+      this.#bodyBytesRemaining === undefined
+        ? this.#takeThroughBlankLine(bytes)
+        : bytes.subarray(0, this.#bodyBytesRemaining);
+    this.#parse(chunk);
+    if (this.#bodyBytesRemaining !== undefined) this.#bodyBytesRemaining -= chunk.length;
     // A chunked body ends with a blank line, but may also contain blank lines.
-    const mayEnd = this.#left === undefined ? this.#last.equals(blankLine) : this.#left === 0;
-    this.#isLost = message.complete ? !mayEnd : this.#left === 0;
+    const mayEnd =
+      this.#bodyBytesRemaining === undefined
+        ? this.#tail.equals(blankLine)
+        : this.#bodyBytesRemaining === 0;
+    this.#isOutOfSync = message.complete ? !mayEnd : this.#bodyBytesRemaining === 0;
     if (message.complete) {
       this.#message = undefined;
-      this.#last = nothing;
+      this.#tail = noBytes;
     }
-    return piece.length;
+    return chunk.length;
   }
 
   /** Returns `bytes` through the end of the first blank line, or all of them if there is none. Updates `#tail`. */
-  #toBlankLine(bytes: Buffer): Buffer {
-    const before = this.#last.subarray(-3);
-    const seam =
-      before.length === 0 ? -1 : Buffer.concat([before, bytes.subarray(0, 3)]).indexOf(blankLine);
-    const at = seam < 0 ? bytes.indexOf(blankLine) : seam - before.length;
-    const piece = seam < 0 && at < 0 ? bytes : bytes.subarray(0, at + blankLine.length);
-    this.#last =
-      piece.length < 4 ? Buffer.concat([this.#last, piece]).subarray(-4) : piece.subarray(-4);
-    return piece;
+  #takeThroughBlankLine(bytes: Buffer): Buffer {
+    const previousTail = this.#tail.subarray(-3);
+    const boundaryIndex =
+      previousTail.length === 0
+        ? -1
+        : Buffer.concat([previousTail, bytes.subarray(0, 3)]).indexOf(blankLine);
+    const offset =
+      boundaryIndex < 0 ? bytes.indexOf(blankLine) : boundaryIndex - previousTail.length;
+    const chunk =
+      boundaryIndex < 0 && offset < 0 ? bytes : bytes.subarray(0, offset + blankLine.length);
+    this.#tail =
+      chunk.length < 4 ? Buffer.concat([this.#tail, chunk]).subarray(-4) : chunk.subarray(-4);
+    return chunk;
   }
 
-  #encodeLine(piece: Buffer): Buffer {
-    const end = piece.indexOf(lineFeed);
-    const line = end < 0 ? piece : piece.subarray(0, end);
-    this.#isInLine = end < 0;
-    if (isAscii(line)) return piece;
+  #encodeLine(chunk: Buffer): Buffer {
+    const end = chunk.indexOf(lineFeed);
+    const line = end < 0 ? chunk : chunk.subarray(0, end);
+    this.#isInRequestLine = end < 0;
+    if (isAscii(line)) return chunk;
     const encoded = Buffer.from(encodeRaw(line.toString('latin1')), 'latin1');
-    return Buffer.concat([encoded, piece.subarray(line.length)]);
+    return Buffer.concat([encoded, chunk.subarray(line.length)]);
   }
 }
 
 /** Counts leading CR and LF bytes, which may precede a request. */
-function countBreaks(bytes: Buffer): number {
+function countLeadingLineBreaks(bytes: Buffer): number {
   let count = 0;
   while (bytes[count] === lineFeed || bytes[count] === carriageReturn) count += 1;
   return count;

@@ -9,9 +9,9 @@ const switchingProtocols = 101;
 
 /** Whether a request is a WebSocket handshake (RFC 6455, 4.2.1). */
 export function asksForWebSocket({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
-  const isIn = (list: string | undefined, word: string): boolean =>
-    list?.split(',').some((one) => one.trim().toLowerCase() === word) === true;
-  return isIn(headers.connection, 'upgrade') && isIn(headers.upgrade, 'websocket');
+  const hasToken = (list: string | undefined, token: string): boolean =>
+    list?.split(',').some((item) => item.trim().toLowerCase() === token) === true;
+  return hasToken(headers.connection, 'upgrade') && hasToken(headers.upgrade, 'websocket');
 }
 
 /**

@@ -9,7 +9,7 @@ export type Visit = {
   readonly origin?: string | undefined;
 };
 
-const startWithName = (name: string): string => `start it with --allow-host ${name}`;
+const defaultAllowHostHint = (name: string): string => `start it with --allow-host ${name}`;
 
 /**
  * Returns the reason for rejecting a request, or undefined if it is allowed. `allowedHosts` lists
@@ -18,18 +18,18 @@ const startWithName = (name: string): string => `start it with --allow-host ${na
  */
 export function refusalOfVisit(
   { host, origin }: Visit,
-  names: readonly string[],
-  cure: (name: string) => string = startWithName,
+  allowedHosts: readonly string[],
+  formatHint: (name: string) => string = defaultAllowHostHint,
 ): string | undefined {
-  const asked = parseUrl(`http://${host ?? ''}`);
-  if (asked === undefined) return 'the request has no valid Host header';
-  const name = unbracketed(asked.hostname);
-  const isOwn = isIP(name) !== 0 || /(^|\.)localhost$/.test(name);
-  if (!isOwn && !names.some((one) => one.toLowerCase() === name)) {
-    return `the host name ${name} is not allowed by this server: ${cure(name)}`;
+  const requestedUrl = parseUrl(`http://${host ?? ''}`);
+  if (requestedUrl === undefined) return 'the request has no valid Host header';
+  const name = unbracketed(requestedUrl.hostname);
+  const isAlwaysAllowed = isIP(name) !== 0 || /(^|\.)localhost$/.test(name);
+  if (!isAlwaysAllowed && !allowedHosts.some((allowed) => allowed.toLowerCase() === name)) {
+    return `the host name ${name} is not allowed by this server: ${formatHint(name)}`;
   }
   // The scheme is ignored, because a reverse proxy may terminate TLS.
-  if (origin === undefined || parseUrl(origin)?.host === asked.host) return undefined;
+  if (origin === undefined || parseUrl(origin)?.host === requestedUrl.host) return undefined;
   return 'cross-origin requests are not allowed';
 }
 

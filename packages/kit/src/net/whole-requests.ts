@@ -23,18 +23,18 @@ type Head = { readonly headers: IncomingHttpHeaders; readonly bodyBytes: number 
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 8 * 1024;
 /** The number of distinct header blocks to cache. A client usually sends the same headers with every request. */
-const knownMax = 1_000;
-const requestLine = /^(GET|PUT|POST|DELETE) (\/v2\/keys[!-~\x80-\xff]*) HTTP\/1\.1$/;
+const cachedHeadsMax = 1_000;
+const requestLinePattern = /^(GET|PUT|POST|DELETE) (\/v2\/keys[!-~\x80-\xff]*) HTTP\/1\.1$/;
 /**
  * Headers that do not affect how a request is parsed, plus Connection and Content-Length, which
  * `parseHead` checks.
  */
-const headerLine =
+const headerLinePattern =
   /^(host|user-agent|accept|accept-encoding|accept-language|content-type|content-length|connection|authorization|via|x-[a-z-]+): ?([!-~](?:[ -~]*[!-~])?)$/i;
 const noBody = Buffer.alloc(0);
 
 export class WholeRequests {
-  readonly #heads = new Map<string, Head | undefined>();
+  readonly #headCache = new Map<string, Head | undefined>();
 
   /**
    * Parses the request at the start of `bytes`, if it is complete and eligible for the fast path.
@@ -46,29 +46,29 @@ export class WholeRequests {
     const text = bytes.toString('latin1', 0, end);
     const lineEnd = text.indexOf('\r\n');
     if (lineEnd < 0) return undefined;
-    const [, method, url] = requestLine.exec(text.slice(0, lineEnd)) ?? [];
+    const [, method, url] = requestLinePattern.exec(text.slice(0, lineEnd)) ?? [];
     if (method === undefined || url === undefined) return undefined;
-    const head = this.#headOf(text.slice(lineEnd + 2));
-    const bodyBegin = end + headEnd.length;
+    const head = this.#getHead(text.slice(lineEnd + 2));
+    const bodyStart = end + headEnd.length;
     if (head === undefined) return undefined;
-    const length = bodyBegin + head.bodyBytes;
+    const length = bodyStart + head.bodyBytes;
     if (bytes.length < length || (method === 'GET' && head.bodyBytes > 0)) return undefined;
     return {
       method: method as WholeRequest['method'],
       url: encodeRaw(url),
       headers: head.headers,
-      body: head.bodyBytes === 0 ? noBody : bytes.subarray(bodyBegin, length),
+      body: head.bodyBytes === 0 ? noBody : bytes.subarray(bodyStart, length),
       length,
       socket,
     };
   }
 
-  #headOf(block: string): Head | undefined {
-    const known = this.#heads.get(block);
-    if (known !== undefined || this.#heads.has(block)) return known;
-    const head = readHead(block);
-    if (this.#heads.size >= knownMax) this.#heads.clear();
-    this.#heads.set(block, head);
+  #getHead(block: string): Head | undefined {
+    const cached = this.#headCache.get(block);
+    if (cached !== undefined || this.#headCache.has(block)) return cached;
+    const head = parseHead(block);
+    if (this.#headCache.size >= cachedHeadsMax) this.#headCache.clear();
+    this.#headCache.set(block, head);
     return head;
   }
 }
@@ -80,13 +80,13 @@ export class WholeRequests {
  */
 export function inFrontOfNode(
   server: Server,
-  take: (socket: Socket, toNode: (socket: Socket) => void) => void,
+  onConnection: (socket: Socket, toNodeServer: (socket: Socket) => void) => void,
 ): void {
   const event = takeRawLines(server);
-  const toNode = server.listeners(event)[0] as (socket: Socket) => void;
-  server.off(event, toNode);
+  const toNodeServer = server.listeners(event)[0] as (socket: Socket) => void;
+  server.off(event, toNodeServer);
   server.prependListener(event, (socket: Socket) => {
-    take(socket, (one) => toNode.call(server, one));
+    onConnection(socket, (connection) => toNodeServer.call(server, connection));
   });
 }
 
@@ -94,17 +94,21 @@ export function inFrontOfNode(
  * Passes a connection to Node's server, together with `bytes` that were already read from it. The
  * previous reader must have removed its listeners.
  */
-export function giveToNode(socket: Socket, bytes: Buffer, toNode: (socket: Socket) => void): void {
+export function giveToNode(
+  socket: Socket,
+  bytes: Buffer,
+  toNodeServer: (socket: Socket) => void,
+): void {
   socket.pause();
   socket.unshift(bytes);
-  toNode(socket);
+  toNodeServer(socket);
   socket.resume();
 }
 
-function readHead(block: string): Head | undefined {
+function parseHead(block: string): Head | undefined {
   const headers: IncomingHttpHeaders = {};
   for (const line of block.split('\r\n')) {
-    const [, name = '', value = ''] = headerLine.exec(line) ?? [];
+    const [, name = '', value = ''] = headerLinePattern.exec(line) ?? [];
     const key = name.toLowerCase();
     if (key === '' || headers[key] !== undefined) return undefined;
     headers[key] = value;

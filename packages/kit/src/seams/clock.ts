@@ -51,10 +51,10 @@ export function setAwakeTimer(
   callback: () => void,
 ): Timer {
   let timer: Timer;
-  const arm = (leftMs: number): void => {
-    timer = clock.setTimer(Math.min(leftMs, awakeStepMs), () => {
-      if (leftMs <= awakeStepMs) callback();
-      else arm(leftMs - awakeStepMs);
+  const arm = (remainingMs: number): void => {
+    timer = clock.setTimer(Math.min(remainingMs, awakeStepMs), () => {
+      if (remainingMs <= awakeStepMs) callback();
+      else arm(remainingMs - awakeStepMs);
     });
   };
   arm(delayMs);
@@ -69,12 +69,12 @@ export const systemClock: Clock = {
   now: () => performance.now(),
   wallTime: () => Date.now(),
   setTimer(delayMs, callback, options = {}) {
-    let leftMs = delayMs;
+    let remainingMs = delayMs;
     let handle: NodeJS.Timeout;
     const arm = (): void => {
-      const stepMs = Math.min(leftMs, timerMsMax);
-      leftMs -= stepMs;
-      handle = setTimeout(leftMs > 0 ? arm : callback, stepMs);
+      const stepMs = Math.min(remainingMs, timerMsMax);
+      remainingMs -= stepMs;
+      handle = setTimeout(remainingMs > 0 ? arm : callback, stepMs);
       if (options.background === true) handle.unref();
     };
     arm();

@@ -29,8 +29,8 @@ export function jsonLogger(options: {
   const emit = (level: LogLevel, message: string, fields?: LogFields): void => {
     if (!enabled(level)) return;
     const time = new Date(options.clock.wallTime()).toISOString();
-    const head = { time, level, msg: message };
-    options.write(`${render(head, { ...options.fields, ...fields })}\n`);
+    const baseFields = { time, level, msg: message };
+    options.write(`${formatLine(baseFields, { ...options.fields, ...fields })}\n`);
   };
   return {
     debug: (message, fields) => emit('debug', message, fields),
@@ -54,22 +54,22 @@ export const silentLogger: Logger = {
  * Characters that JSON does not escape although terminals and line readers act on them: DEL, C1,
  * U+2028 and U+2029.
  */
-const active = /[\u007f-\u009f\u2028\u2029]/g;
+const unescapedControlPattern = /[\u007f-\u009f\u2028\u2029]/g;
 
-function render(head: LogFields, fields: LogFields): string {
+function formatLine(baseFields: LogFields, fields: LogFields): string {
   let text: string;
   try {
-    text = JSON.stringify({ ...head, ...fields, ...head }, printable);
+    text = JSON.stringify({ ...baseFields, ...fields, ...baseFields }, jsonReplacer);
   } catch (error) {
-    text = JSON.stringify({ ...head, unprintable: errorMessage(error) });
+    text = JSON.stringify({ ...baseFields, unprintable: errorMessage(error) });
   }
   return text.replace(
-    active,
+    unescapedControlPattern,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 }
 
-function printable(_key: string, value: unknown): unknown {
+function jsonReplacer(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Error) return errorMessage(value);
   return value;

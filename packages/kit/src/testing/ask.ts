@@ -22,9 +22,13 @@ export async function ask(
     readonly body?: string | Buffer;
   } = {},
 ): Promise<Answer> {
-  const { method = 'GET', headers = {}, body, ...more } = options;
-  const asked = request(url, { method, headers, agent: false, ...more });
-  asked.end(body);
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage];
-  return { status: answer.statusCode ?? 0, headers: answer.headers, body: await text(answer) };
+  const { method = 'GET', headers = {}, body, ...requestOptions } = options;
+  const clientRequest = request(url, { method, headers, agent: false, ...requestOptions });
+  clientRequest.end(body);
+  const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
+  return {
+    status: response.statusCode ?? 0,
+    headers: response.headers,
+    body: await text(response),
+  };
 }

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { tellNotTested } from './not-tested.js';
 
 /** The headless shell is preferred because it uses less than half the CPU time. */
-const places = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
-const installed = places.find((place) => existsSync(place));
+const chromiumPaths = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
+const chromiumPath = chromiumPaths.find((path) => existsSync(path));
 
 /** Launch options under which the browser can reach only this machine, as if the network were off. */
 export const browserOptions = {
   executablePath: join(import.meta.dirname, '../../../../tools/browser.js'),
   args: [
-    `--program=${installed ?? ''}`,
+    `--program=${chromiumPath ?? ''}`,
     '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
     '--disable-background-networking',
     '--disable-component-update',
@@ -23,8 +23,8 @@ export const browserOptions = {
 
 /** Whether a browser is installed. If not, reports that `page` is not tested. */
 export function hasBrowserFor(page: string): boolean {
-  const isThere = installed !== undefined;
-  if (!isThere)
+  const isInstalled = chromiumPath !== undefined;
+  if (!isInstalled)
     tellNotTested(`${page} is not tested here: apt-get install chromium-headless-shell`);
-  return isThere;
+  return isInstalled;
 }

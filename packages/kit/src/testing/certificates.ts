@@ -3,9 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-export const opensslFound = isThere();
+export const opensslFound = detectOpenssl();
 
-function isThere(): boolean {
+function detectOpenssl(): boolean {
   if (spawnSync('openssl', ['version']).status === 0) return true;
   console.log('openssl is not installed: TLS is not tested');
   return false;
@@ -15,7 +15,7 @@ export type Pair = { readonly cert: string; readonly key: string };
 
 export type Authority = Pair & {
   /** Issues a certificate signed by this CA. The same name and options return the same files. */
-  issue(name: string, wanted?: Wanted): Pair;
+  issue(name: string, options?: Wanted): Pair;
 };
 
 export type Wanted = {
@@ -30,37 +30,46 @@ export type Wanted = {
   readonly digest?: 'sha1';
 };
 
-const keys = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+const newKeyArgs = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
 /** Creates a CA that is self-signed with `digest`. Its files are `name`.crt and `name`.key. */
-export function makeAuthority(folder: string, name = 'ca', digest = 'sha256'): Authority {
-  const path = (file: string): string => join(folder, file);
+export function makeAuthority(dir: string, name = 'ca', digest = 'sha256'): Authority {
+  const path = (file: string): string => join(dir, file);
   const cert = path(`${name}.crt`);
   const key = path(`${name}.key`);
   const subject = ['-subj', `/CN=${name}`, `-${digest}`];
-  openssl(['req', '-x509', ...keys, ...subject, '-keyout', key, '-out', cert]);
+  openssl(['req', '-x509', ...newKeyArgs, ...subject, '-keyout', key, '-out', cert]);
   const issued = new Map<string, string>();
   return {
     cert,
     key,
-    issue(leaf, wanted = {}) {
-      const { san = 'IP:127.0.0.1,DNS:localhost', usage, days = 2, digest, groups = [] } = wanted;
+    issue(leaf, options = {}) {
+      const { san = 'IP:127.0.0.1,DNS:localhost', usage, days = 2, digest, groups = [] } = options;
       const files = { cert: path(`${leaf}.crt`), key: path(`${leaf}.key`) };
-      const question = JSON.stringify(wanted);
-      if (issued.get(leaf) === question) return files;
+      const cacheKey = JSON.stringify(options);
+      if (issued.get(leaf) === cacheKey) return files;
       const extensions = [
         ...(san === '' ? [] : ['-addext', `subjectAltName=${san}`]),
         '-addext',
         `extendedKeyUsage=${usage ?? 'serverAuth,clientAuth'}`,
       ];
-      const request = path(`${leaf}.csr`);
-      const subject = ['-subj', [`/CN=${leaf}`, ...groups.map((one) => `/O=${one}`)].join('')];
-      openssl(['req', ...keys, ...subject, ...extensions, '-keyout', files.key, '-out', request]);
+      const csrFile = path(`${leaf}.csr`);
+      const subject = ['-subj', [`/CN=${leaf}`, ...groups.map((group) => `/O=${group}`)].join('')];
+      openssl([
+        'req',
+        ...newKeyArgs,
+        ...subject,
+        ...extensions,
+        '-keyout',
+        files.key,
+        '-out',
+        csrFile,
+      ]);
       openssl([
         'x509',
         '-req',
         '-in',
-        request,
+        csrFile,
         '-CA',
         cert,
         '-CAkey',
@@ -74,13 +83,13 @@ export function makeAuthority(folder: string, name = 'ca', digest = 'sha256'): A
         '-out',
         files.cert,
       ]);
-      issued.set(leaf, question);
+      issued.set(leaf, cacheKey);
       return files;
     },
   };
 }
 
-function openssl(words: readonly string[]): void {
-  const done = spawnSync('openssl', words, { encoding: 'utf8' });
-  if (done.status !== 0) throw new Error(`openssl ${words.join(' ')}: ${done.stderr}`);
+function openssl(args: readonly string[]): void {
+  const result = spawnSync('openssl', args, { encoding: 'utf8' });
+  if (result.status !== 0) throw new Error(`openssl ${args.join(' ')}: ${result.stderr}`);
 }

@@ -11,7 +11,7 @@ export type DnsRecords = {
   readonly ptr?: Readonly<Record<string, string>>;
 };
 
-const types = { a: 1, ptr: 12, srv: 33 };
+const recordTypes = { a: 1, ptr: 12, srv: 33 };
 const noSuchName = 3;
 
 export async function startDns(
@@ -19,8 +19,8 @@ export async function startDns(
   port = 0,
 ): Promise<AsyncDisposable & { readonly server: string }> {
   const socket = createSocket('udp4');
-  socket.on('message', (question, { port, address }) => {
-    socket.send(answerTo(question, records), port, address);
+  socket.on('message', (query, { port, address }) => {
+    socket.send(buildResponse(query, records), port, address);
   });
   socket.bind(port, '127.0.0.1');
   await once(socket, 'listening');
@@ -34,43 +34,43 @@ export async function startDns(
   };
 }
 
-function answerTo(question: Buffer, { srv = {}, a = {}, ptr = {} }: DnsRecords): Buffer {
+function buildResponse(query: Buffer, { srv = {}, a = {}, ptr = {} }: DnsRecords): Buffer {
   let end = 12;
   const labels: string[] = [];
   for (;;) {
-    const length = question[end] ?? 0;
+    const length = query[end] ?? 0;
     end += 1;
     if (length === 0) break;
-    labels.push(question.toString('latin1', end, end + length));
+    labels.push(query.toString('latin1', end, end + length));
     end += length;
   }
   const name = labels.join('.').toLowerCase();
-  const type = question.readUInt16BE(end);
+  const type = query.readUInt16BE(end);
   const ip = name.replace('.in-addr.arpa', '').split('.').reverse().join('.');
   const data =
-    type === types.srv
+    type === recordTypes.srv
       ? (srv[name] ?? []).map(({ name: target, port }) => {
-          return Buffer.concat([numbers(0, 0, port), encodeName(target)]);
+          return Buffer.concat([encodeUint16s(0, 0, port), encodeName(target)]);
         })
-      : type === types.a && a[name] !== undefined
+      : type === recordTypes.a && a[name] !== undefined
         ? [Buffer.from(a[name].split('.').map(Number))]
-        : type === types.ptr && ptr[ip] !== undefined
+        : type === recordTypes.ptr && ptr[ip] !== undefined
           ? [encodeName(ptr[ip])]
           : [];
-  const known = srv[name] !== undefined || a[name] !== undefined || ptr[ip] !== undefined;
-  const head = Buffer.concat([
-    question.subarray(0, 2),
-    numbers(0x8580 | (known ? 0 : noSuchName), 1, data.length, 0, 0),
-    question.subarray(12, end + 4),
+  const nameExists = srv[name] !== undefined || a[name] !== undefined || ptr[ip] !== undefined;
+  const headerAndQuestion = Buffer.concat([
+    query.subarray(0, 2),
+    encodeUint16s(0x8580 | (nameExists ? 0 : noSuchName), 1, data.length, 0, 0),
+    query.subarray(12, end + 4),
   ]);
   // Each answer points back to the name in the question.
   const answers = data.map((bytes) =>
-    Buffer.concat([numbers(0xc00c, type, 1, 0, 60, bytes.length), bytes]),
+    Buffer.concat([encodeUint16s(0xc00c, type, 1, 0, 60, bytes.length), bytes]),
   );
-  return Buffer.concat([head, ...answers]);
+  return Buffer.concat([headerAndQuestion, ...answers]);
 }
 
-function numbers(...values: readonly number[]): Buffer {
+function encodeUint16s(...values: readonly number[]): Buffer {
   const bytes = Buffer.alloc(2 * values.length);
   for (const [i, value] of values.entries()) bytes.writeUInt16BE(value, 2 * i);
   return bytes;

@@ -8,26 +8,26 @@ import { blockPortsMax, claimPortBlock } from '../net/port-block.js';
  * that range to another socket before the program binds it.
  */
 const firstPort = 10_000;
-let given = 0;
+let allocatedCount = 0;
 let block: Promise<number> | undefined;
 
-function ownBlock(): Promise<number> {
+function getPortBlock(): Promise<number> {
   return (block ??= claimPortBlock(firstPort, process.pid));
 }
 
 /** Returns a number from 0 to 99 that no other test process on this machine has, for building addresses. */
 export async function ownNumber(): Promise<number> {
-  return ((await ownBlock()) - firstPort) / (blockPortsMax + 1);
+  return ((await getPortBlock()) - firstPort) / (blockPortsMax + 1);
 }
 
 /** Returns `count` distinct ports that are currently unused on 127.0.0.1. */
 export async function freePorts(count: number): Promise<readonly number[]> {
-  const first = await ownBlock();
+  const blockStart = await getPortBlock();
   const ports: number[] = [];
-  for (let tried = 0; ports.length < count; tried += 1) {
-    if (tried === blockPortsMax) throw new Error(`no ${count} ports are free`);
-    const port = first + (given % blockPortsMax);
-    given += 1;
+  for (let attempts = 0; ports.length < count; attempts += 1) {
+    if (attempts === blockPortsMax) throw new Error(`no ${count} ports are free`);
+    const port = blockStart + (allocatedCount % blockPortsMax);
+    allocatedCount += 1;
     if (await isFree(port)) ports.push(port);
   }
   return ports;

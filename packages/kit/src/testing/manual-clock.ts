@@ -2,13 +2,13 @@
 import { everyWith, sleepWith } from '../seams/clock.js';
 import type { Clock, Timer } from '../seams/clock.js';
 
-type Pending = { readonly at: number; readonly order: number; readonly run: () => void };
+type PendingTimer = { readonly at: number; readonly order: number; readonly run: () => void };
 
 export class ManualClock implements Clock {
   #now = 0;
   #wallOffset: number;
-  #order = 0;
-  readonly #pending = new Set<Pending>();
+  #nextSequence = 0;
+  readonly #pending = new Set<PendingTimer>();
 
   constructor(options: { wallTime?: number } = {}) {
     this.#wallOffset = options.wallTime ?? 1_600_000_000_000;
@@ -23,14 +23,18 @@ export class ManualClock implements Clock {
   }
 
   /** Steps the wall clock without moving monotonic time. */
-  stepWallTime(byMs: number): void {
-    this.#wallOffset += byMs;
+  stepWallTime(deltaMs: number): void {
+    this.#wallOffset += deltaMs;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    const entry = { at: this.#now + Math.max(0, delayMs), order: this.#order++, run: callback };
-    this.#pending.add(entry);
-    return { cancel: () => void this.#pending.delete(entry) };
+    const timer = {
+      at: this.#now + Math.max(0, delayMs),
+      order: this.#nextSequence++,
+      run: callback,
+    };
+    this.#pending.add(timer);
+    return { cancel: () => void this.#pending.delete(timer) };
   }
 
   every(periodMs: number, callback: () => void): Timer {
@@ -47,12 +51,12 @@ export class ManualClock implements Clock {
   }
 
   /** Advances time and runs the due timers in order. Promises settle before, between and after the timers. */
-  async advance(byMs: number): Promise<void> {
-    const end = this.#now + byMs;
+  async advance(deltaMs: number): Promise<void> {
+    const end = this.#now + deltaMs;
     await settle();
     for (;;) {
       const due = [...this.#pending]
-        .filter((entry) => entry.at <= end)
+        .filter((timer) => timer.at <= end)
         .sort((a, b) => a.at - b.at || a.order - b.order)[0];
       if (due === undefined) break;
       this.#pending.delete(due);

@@ -9,11 +9,11 @@ import { join } from 'node:path';
  * the lines, and immediately otherwise.
  */
 export function tellNotTested(line: string): void {
-  const folder = process.env['CORRAL_NOT_TESTED'];
-  if (folder === undefined) {
+  const dir = process.env['CORRAL_NOT_TESTED'];
+  if (dir === undefined) {
     process.stderr.write(`${line}\n`);
     return;
   }
   const name = createHash('sha256').update(line).digest('hex');
-  writeFileSync(join(folder, name), `${line}\n`);
+  writeFileSync(join(dir, name), `${line}\n`);
 }

@@ -16,14 +16,14 @@ export type RealEtcd = {
 export function realEtcds(path: string): readonly RealEtcd[] {
   return path
     .split(delimiter)
-    .filter((folder) => basename(folder) !== etcdShimDirectory)
-    .map((folder) => ({ folder, version: versionOf(join(folder, 'etcd')) }))
+    .filter((dir) => basename(dir) !== etcdShimDirectory)
+    .map((dir) => ({ folder: dir, version: readEtcdVersion(join(dir, 'etcd')) }))
     .filter(({ version }) => version !== '')
     .sort((a, b) => b.version.localeCompare(a.version, 'en', { numeric: true }))
-    .map(({ folder, version }) => ({
+    .map(({ folder: dir, version }) => ({
       version,
       hasV2: version.localeCompare('3.6', 'en', { numeric: true }) < 0,
-      path: [folder, path].join(delimiter),
+      path: [dir, path].join(delimiter),
     }));
 }
 
@@ -35,12 +35,12 @@ export function newestEtcd(path: string | undefined): RealEtcd {
 }
 
 /** Returns '' if the file is not an etcd, or is Corral's own. */
-function versionOf(file: string): string {
+function readEtcdVersion(file: string): string {
   try {
     const options = { encoding: 'utf8', env: {}, stdio: 'pipe' } as const;
-    const said = execFileSync(file, ['--version'], options);
-    return /^Go Version: go\d/m.test(said)
-      ? (/^etcd Version: (\d+\.\S+)/m.exec(said)?.[1] ?? '')
+    const output = execFileSync(file, ['--version'], options);
+    return /^Go Version: go\d/m.test(output)
+      ? (/^etcd Version: (\d+\.\S+)/m.exec(output)?.[1] ?? '')
       : '';
   } catch {
     return '';

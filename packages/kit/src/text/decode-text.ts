@@ -23,11 +23,11 @@ function decodeUtf8(bytes: Buffer): string {
   const text = bytes.toString('utf8');
   let offset = 0;
   // U+FFFD marks an invalid byte, unless the file really contains that character at this offset.
-  for (const part of text.split('\uFFFD')) {
-    offset += Buffer.byteLength(part);
+  for (const segment of text.split('\uFFFD')) {
+    offset += Buffer.byteLength(segment);
     if (offset === bytes.length) break;
     if (bytes.toString('latin1', offset, offset + 3) !== '\u00EF\u00BF\u00BD') {
-      throw unreadable(bytes.toString('utf8', 0, offset), bytes[offset], 'UTF-8');
+      throw invalidByteError(bytes.toString('utf8', 0, offset), bytes[offset], 'UTF-8');
     }
     offset += 3;
   }
@@ -36,29 +36,33 @@ function decodeUtf8(bytes: Buffer): string {
 
 /** Returns undefined unless a byte-order mark or the first line clearly identifies the bytes as UTF-16. */
 function decodeUtf16(bytes: Buffer): string | undefined {
-  const mark = bytes.toString('latin1', 0, 2);
-  if (mark === '\u00FF\u00FE') return checkedUtf16(bytes);
-  const even = bytes.subarray(0, bytes.length - (bytes.length % 2));
-  if (mark === '\u00FE\u00FF') return checkedUtf16(bytes, Buffer.from(even).swap16());
+  const bom = bytes.toString('latin1', 0, 2);
+  if (bom === '\u00FF\u00FE') return decodeUtf16Strict(bytes);
+  const evenLengthBytes = bytes.subarray(0, bytes.length - (bytes.length % 2));
+  if (bom === '\u00FE\u00FF')
+    return decodeUtf16Strict(bytes, Buffer.from(evenLengthBytes).swap16());
   // Without a zero among the first two bytes, the file is UTF-8.
-  if (even.length !== bytes.length || !bytes.subarray(0, 2).includes(0)) return undefined;
+  if (evenLengthBytes.length !== bytes.length || !bytes.subarray(0, 2).includes(0))
+    return undefined;
   const text = (bytes[0] === 0 ? Buffer.from(bytes).swap16() : bytes).toString('utf16le');
   return /^[\t -~]*([\r\n]|$)/.test(text) && !/[\0\p{Surrogate}]/u.test(text) ? text : undefined;
 }
 
-function checkedUtf16(bytes: Buffer, littleEndian = bytes): string {
+function decodeUtf16Strict(bytes: Buffer, littleEndian = bytes): string {
   const text = littleEndian.toString('utf16le');
-  const half = text.search(/\p{Surrogate}/u);
-  const bad = half >= 0 ? half : bytes.length % 2 === 1 ? text.length : -1;
-  if (bad >= 0) throw unreadable(text.slice(1, bad), bytes[bad * 2], 'UTF-16');
+  const loneSurrogateIndex = text.search(/\p{Surrogate}/u);
+  const invalidIndex =
+    loneSurrogateIndex >= 0 ? loneSurrogateIndex : bytes.length % 2 === 1 ? text.length : -1;
+  if (invalidIndex >= 0)
+    throw invalidByteError(text.slice(1, invalidIndex), bytes[invalidIndex * 2], 'UTF-16');
   return text;
 }
 
-function unreadable(before: string, byte = 0, encoding: string): TextEncodingError {
-  const lines = before.replace(/^\uFEFF/, '').split(/(?<!\r)\r+\n|[\r\n]/);
+function invalidByteError(precedingText: string, byte = 0, encoding: string): TextEncodingError {
+  const lines = precedingText.replace(/^\uFEFF/, '').split(/(?<!\r)\r+\n|[\r\n]/);
   const [line, column] = [lines.length, (lines.at(-1) ?? '').length + 1];
-  const shown = `0x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
-  const message = `line ${line}, column ${column}: the byte ${shown} is not valid ${encoding}`;
+  const byteHex = `0x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+  const message = `line ${line}, column ${column}: the byte ${byteHex} is not valid ${encoding}`;
   return new TextEncodingError('E_TEXT_ENCODING', `${message}. Save the file as UTF-8`, {
     details: { line, column, byte },
   });

@@ -3,12 +3,12 @@
 /** A number of milliseconds, or a string with a unit. */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h'}`;
 
-const factors: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
 /** Returns milliseconds, or undefined if the text is not a duration. */
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
-  const factor = factors[match?.[2] ?? ''];
+  const factor = msPerUnit[match?.[2] ?? ''];
   return match === null || factor === undefined ? undefined : Number(match[1]) * factor;
 }
 

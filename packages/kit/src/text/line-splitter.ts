@@ -14,48 +14,48 @@ const newline = 10;
 
 export class LineSplitter {
   readonly #bytesMax: number;
-  #parts: Buffer[] = [];
-  #held = 0;
-  #bytes = 0;
+  #chunks: Buffer[] = [];
+  #bufferedBytes = 0;
+  #lineBytes = 0;
 
   constructor(bytesMax = lineBytesMax) {
     this.#bytesMax = bytesMax;
   }
 
   /** Returns the lines that end in `chunk`. The caller may reuse the chunk's memory afterwards. */
-  push(piece: Buffer): readonly SplitLine[] {
+  push(chunk: Buffer): readonly SplitLine[] {
     const lines: SplitLine[] = [];
-    let from = 0;
+    let start = 0;
     for (;;) {
-      const end = piece.indexOf(newline, from);
+      const end = chunk.indexOf(newline, start);
       if (end === -1) break;
-      this.#hold(piece.subarray(from, end));
-      lines.push({ bytes: this.#bytes + 1, text: this.rest() });
-      from = end + 1;
+      this.#append(chunk.subarray(start, end));
+      lines.push({ bytes: this.#lineBytes + 1, text: this.rest() });
+      start = end + 1;
     }
     // Copy the remainder, because it outlives the chunk.
-    if (from < piece.length) this.#hold(Buffer.from(piece.subarray(from)));
+    if (start < chunk.length) this.#append(Buffer.from(chunk.subarray(start)));
     return lines;
   }
 
   /** Returns the buffered partial line, and starts a new line. */
   rest(): string {
-    const [only, ...more] = this.#parts;
-    const held = only === undefined || more.length > 0 ? Buffer.concat(this.#parts) : only;
-    const missing = this.#bytes - this.#held;
-    this.#parts = [];
-    this.#held = 0;
-    this.#bytes = 0;
-    if (missing === 0) return held.toString('utf8');
+    const [first, ...others] = this.#chunks;
+    const buffered = first === undefined || others.length > 0 ? Buffer.concat(this.#chunks) : first;
+    const omittedBytes = this.#lineBytes - this.#bufferedBytes;
+    this.#chunks = [];
+    this.#bufferedBytes = 0;
+    this.#lineBytes = 0;
+    if (omittedBytes === 0) return buffered.toString('utf8');
     // StringDecoder drops an incomplete character at the end.
-    const text = new StringDecoder('utf8').write(held);
-    return `${text}… (${missing} more bytes of this line omitted)`;
+    const text = new StringDecoder('utf8').write(buffered);
+    return `${text}… (${omittedBytes} more bytes of this line omitted)`;
   }
 
-  #hold(part: Buffer): void {
-    const held = part.subarray(0, this.#bytesMax - this.#held);
-    if (held.length > 0) this.#parts.push(held);
-    this.#held += held.length;
-    this.#bytes += part.length;
+  #append(chunk: Buffer): void {
+    const buffered = chunk.subarray(0, this.#bytesMax - this.#bufferedBytes);
+    if (buffered.length > 0) this.#chunks.push(buffered);
+    this.#bufferedBytes += buffered.length;
+    this.#lineBytes += chunk.length;
   }
 }

@@ -20,42 +20,44 @@ export type LineParts = {
 export function readableLine(text: string): string {
   const parts = lineParts(text);
   if (parts === undefined) return text;
-  const { clock, level, message, facts } = parts;
-  const loud = level === 'info' ? '' : `${level.toUpperCase()} `;
-  return [clock, `${loud}${message}`, facts].join('  ').trimEnd();
+  const { clock, level, message, facts: fields } = parts;
+  const levelPrefix = level === 'info' ? '' : `${level.toUpperCase()} `;
+  return [clock, `${levelPrefix}${message}`, fields].join('  ').trimEnd();
 }
 
 /** Returns undefined for lines of other programs. */
 export function lineParts(text: string): LineParts | undefined {
-  const known = parse(text);
-  if (known === undefined) return undefined;
-  const { time, level, msg, ...fields } = known;
-  const words = Object.entries(fields).flatMap(([key, value]) => {
+  const record = parseRecord(text);
+  if (record === undefined) return undefined;
+  const { time, level, msg, ...fields } = record;
+  const pairs = Object.entries(fields).flatMap(([key, value]) => {
     if (key === 'pkg' || value === undefined) return [];
     if (key.endsWith('Name') && key.slice(0, -4) in fields) return [];
     const name = fields[`${key}Name`];
-    return [`${key}=${typeof name === 'string' ? `${name} (${shown(value)})` : shown(value)}`];
+    return [
+      `${key}=${typeof name === 'string' ? `${name} (${formatValue(value)})` : formatValue(value)}`,
+    ];
   });
   return {
     clock: escapeControls(time.replace(/^.*T|Z$/g, '')),
     level: escapeControls(level),
     message: escapeControls(msg),
-    facts: escapeControls(words.join(' ')),
+    facts: escapeControls(pairs.join(' ')),
   };
 }
 
-type Known = Readonly<Record<string, unknown>> & {
+type LogRecord = Readonly<Record<string, unknown>> & {
   readonly time: string;
   readonly level: string;
   readonly msg: string;
 };
 
-function parse(text: string): Known | undefined {
+function parseRecord(text: string): LogRecord | undefined {
   if (!/^\{"(time|level)":"/.test(text)) return undefined;
   try {
-    const facts = withTime(JSON.parse(text) as Readonly<Record<string, unknown>>);
-    const isOurs = ['time', 'level', 'msg'].every((key) => typeof facts[key] === 'string');
-    return isOurs ? (facts as Known) : undefined;
+    const record = normalizeTime(JSON.parse(text) as Readonly<Record<string, unknown>>);
+    const isLogRecord = ['time', 'level', 'msg'].every((key) => typeof record[key] === 'string');
+    return isLogRecord ? (record as LogRecord) : undefined;
   } catch {
     return undefined;
   }
@@ -65,13 +67,15 @@ function parse(text: string): Known | undefined {
  * etcd 3.4 and later log the time as `ts`, as a string or in seconds. They also log the source
  * location as `caller`, which is dropped.
  */
-function withTime(facts: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  const { ts, ...others } = facts;
-  if (typeof ts !== 'string' && typeof ts !== 'number') return facts;
+function normalizeTime(
+  record: Readonly<Record<string, unknown>>,
+): Readonly<Record<string, unknown>> {
+  const { ts, ...others } = record;
+  if (typeof ts !== 'string' && typeof ts !== 'number') return record;
   const time = new Date(typeof ts === 'string' ? ts : ts * 1_000);
   return { ...others, time: time.toISOString(), caller: undefined };
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === 'string' && /^[\w.:/@+-]+$/.test(value) ? value : JSON.stringify(value);
 }

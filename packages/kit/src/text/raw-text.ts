@@ -3,7 +3,7 @@
 // used like any string, and converted back to its exact bytes (Python's PEP 383).
 import { isUtf8 } from 'node:buffer';
 
-const rawBytes = /([\udc80-\udcff]+)/u;
+const rawBytesPattern = /([\udc80-\udcff]+)/u;
 const rawBase = 0xdc00;
 
 // Both directions are plain loops: binary data alternates between text and raw bytes every few bytes, and a string
@@ -13,12 +13,12 @@ export function rawText(bytes: Uint8Array): string {
   if (isUtf8(buffer)) return buffer.toString();
   const units = Buffer.allocUnsafe(buffer.length * 2);
   let end = 0;
-  for (let at = 0; at < buffer.length;) {
-    const point = codePointAt(buffer, at);
-    if (point === undefined) end = units.writeUInt16LE(rawBase + (buffer[at] ?? 0), end);
-    else if (point < 0x1_0000) end = units.writeUInt16LE(point, end);
-    else end += units.write(String.fromCodePoint(point), end, 'utf16le');
-    at += point === undefined ? 1 : utf8Length(point);
+  for (let offset = 0; offset < buffer.length;) {
+    const codePoint = codePointAt(buffer, offset);
+    if (codePoint === undefined) end = units.writeUInt16LE(rawBase + (buffer[offset] ?? 0), end);
+    else if (codePoint < 0x1_0000) end = units.writeUInt16LE(codePoint, end);
+    else end += units.write(String.fromCodePoint(codePoint), end, 'utf16le');
+    offset += codePoint === undefined ? 1 : utf8Length(codePoint);
   }
   return units.toString('utf16le', 0, end);
 }
@@ -28,47 +28,51 @@ export function rawTextBytes(text: string): Buffer {
   if (!hasRawBytes(text)) return Buffer.from(text);
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(text));
   let end = 0;
-  for (let at = 0; at < text.length;) {
-    const point = text.codePointAt(at) ?? 0;
-    const isRaw = point >= rawBase + 0x80 && point <= rawBase + 0xff;
-    if (isRaw || point < 0x80) bytes[end++] = point & 0xff;
-    else end += bytes.write(String.fromCodePoint(point), end);
-    at += point < 0x1_0000 ? 1 : 2;
+  for (let offset = 0; offset < text.length;) {
+    const codePoint = text.codePointAt(offset) ?? 0;
+    const isRaw = codePoint >= rawBase + 0x80 && codePoint <= rawBase + 0xff;
+    if (isRaw || codePoint < 0x80) bytes[end++] = codePoint & 0xff;
+    else end += bytes.write(String.fromCodePoint(codePoint), end);
+    offset += codePoint < 0x1_0000 ? 1 : 2;
   }
   return bytes.subarray(0, end);
 }
 
 /** Returns undefined if no valid UTF-8 sequence starts at `offset`. */
-function codePointAt(bytes: Buffer, at: number): number | undefined {
-  const first = bytes[at] ?? 0;
+function codePointAt(bytes: Buffer, offset: number): number | undefined {
+  const first = bytes[offset] ?? 0;
   if (first < 0x80) return first;
   // The number of leading one bits in the first byte is the length of the sequence.
   const length = Math.clz32(~first << 24);
   if (length < 2 || length > 4) return undefined;
-  let point = first & (0x7f >> length);
-  for (let next = at + 1; next < at + length; next++) {
+  let codePoint = first & (0x7f >> length);
+  for (let next = offset + 1; next < offset + length; next++) {
     const byte = bytes[next] ?? 0;
     if ((byte & 0xc0) !== 0x80) return undefined;
-    point = (point << 6) | (byte & 0x3f);
+    codePoint = (codePoint << 6) | (byte & 0x3f);
   }
-  const isSurrogate = point >= 0xd800 && point <= 0xdfff;
-  return isSurrogate || point > 0x10_ffff || utf8Length(point) !== length ? undefined : point;
+  const isSurrogate = codePoint >= 0xd800 && codePoint <= 0xdfff;
+  return isSurrogate || codePoint > 0x10_ffff || utf8Length(codePoint) !== length
+    ? undefined
+    : codePoint;
 }
 
-function utf8Length(point: number): number {
-  return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x1_0000 ? 3 : 4;
+function utf8Length(codePoint: number): number {
+  return codePoint < 0x80 ? 1 : codePoint < 0x800 ? 2 : codePoint < 0x1_0000 ? 3 : 4;
 }
 
 export function hasRawBytes(text: string): boolean {
-  return rawBytes.test(text);
+  return rawBytesPattern.test(text);
 }
 
 /** Like `encodeURIComponent`, but also encodes raw bytes, for example as `%ff`. */
 export function percentEncoded(text: string): string {
   if (!hasRawBytes(text)) return encodeURIComponent(text);
-  const hex = (part: string): string => Buffer.from(part, 'latin1').toString('hex');
+  const toHex = (part: string): string => Buffer.from(part, 'latin1').toString('hex');
   return text
-    .split(rawBytes)
-    .map((part, at) => (at % 2 === 0 ? encodeURIComponent(part) : hex(part).replace(/../g, '%$&')))
+    .split(rawBytesPattern)
+    .map((part, index) =>
+      index % 2 === 0 ? encodeURIComponent(part) : toHex(part).replace(/../g, '%$&'),
+    )
     .join('');
 }

@@ -8,8 +8,8 @@
 export function escapeControls(text: string): string {
   // Fast path: a report has thousands of strings, and nearly all are printable ASCII.
   if (/^[\t -~]*$/.test(text)) return text;
-  return text.replace(/(?!\t)[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu, (one) => {
-    return `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return text.replace(/(?!\t)[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu, (character) => {
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
 }
 
@@ -36,6 +36,8 @@ export function counted(count: number, noun: string, plural = `${noun}s`): strin
 
 /** Formats help text as two aligned columns of names and descriptions. */
 export function helpColumns(indent: string, rows: readonly (readonly [string, string])[]): string {
-  const width = Math.max(...rows.map(([first]) => first.length));
-  return rows.map(([first, rest]) => `${indent}${first.padEnd(width)}  ${rest}\n`).join('');
+  const width = Math.max(...rows.map(([name]) => name.length));
+  return rows
+    .map(([name, description]) => `${indent}${name.padEnd(width)}  ${description}\n`)
+    .join('');
 }

@@ -23,8 +23,8 @@ export function readClientTls(
   environment: Readonly<Record<string, string | undefined>>,
 ): ClientTls {
   if ((certFile === undefined) !== (keyFile === undefined)) {
-    const given = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
-    throw bad(`KeyFile and CertFile must both be present[${given}]`);
+    const fileNames = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
+    throw tlsFilesError(`KeyFile and CertFile must both be present[${fileNames}]`);
   }
   const cert = certFile === undefined ? undefined : readPem(certFile);
   const key = keyFile === undefined ? undefined : readPem(keyFile);
@@ -33,7 +33,7 @@ export function readClientTls(
     return { cert, key, ca: trustedCertificates(environment), ...leniency([cert ?? '']) };
   }
   const ca = readPem(caFile);
-  if (certificateBlocks(ca).length === 0) throw bad(`no PEM certificate in ${caFile}`);
+  if (certificateBlocks(ca).length === 0) throw tlsFilesError(`no PEM certificate in ${caFile}`);
   return { cert, key, ca: [ca], ...leniency([cert ?? '', ca]) };
 }
 
@@ -41,8 +41,10 @@ function readPem(file: string): string {
   try {
     return readPemFile(file);
   } catch (error) {
-    const missing = systemErrorCode(error) === 'ENOENT';
-    throw bad(`open ${file}: ${missing ? 'no such file or directory' : errorMessage(error)}`);
+    const isMissing = systemErrorCode(error) === 'ENOENT';
+    throw tlsFilesError(
+      `open ${file}: ${isMissing ? 'no such file or directory' : errorMessage(error)}`,
+    );
   }
 }
 
@@ -51,10 +53,10 @@ function checkPair(cert: string, key: string): void {
   if (problem === undefined) return;
   // Use Go's wording for the most common problem.
   const [, hint] = /^key values mismatch: (.*)$/.exec(problem) ?? [];
-  if (hint === undefined) throw bad(`tls: failed to use certificate and key: ${problem}`);
-  throw bad(`tls: private key does not match public key: ${hint}`);
+  if (hint === undefined) throw tlsFilesError(`tls: failed to use certificate and key: ${problem}`);
+  throw tlsFilesError(`tls: private key does not match public key: ${hint}`);
 }
 
-function bad(message: string): TlsFilesError {
+function tlsFilesError(message: string): TlsFilesError {
   return new TlsFilesError('E_TLS_FILES', message);
 }

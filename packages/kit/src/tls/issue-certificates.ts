@@ -12,7 +12,7 @@ type Authority = {
   readonly publicKey: KeyObject;
 };
 
-type Wanted = {
+type CertificateTemplate = {
   readonly subject: string;
   readonly publicKey: KeyObject;
   readonly issuer: Authority;
@@ -39,12 +39,12 @@ export function issueCertificates(options: {
   const { authorityName, hosts, now, days = 3650 } = options;
   const caKeys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const issuer: Authority = { name: authorityName, ...caKeys };
-  const signed = { issuer, now, days };
-  const own = { subject: authorityName, publicKey: caKeys.publicKey, hosts: [] };
-  const authority = certificate({ ...signed, ...own });
+  const commonFields = { issuer, now, days };
+  const caFields = { subject: authorityName, publicKey: caKeys.publicKey, hosts: [] };
+  const authority = buildCertificate({ ...commonFields, ...caFields });
   const issue = (subject: string, names: readonly string[]): Certificate => {
     const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const cert = certificate({ ...signed, subject, publicKey, hosts: names });
+    const cert = buildCertificate({ ...commonFields, subject, publicKey, hosts: names });
     return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
   };
   return {
@@ -54,9 +54,9 @@ export function issueCertificates(options: {
   };
 }
 
-function certificate(wanted: Wanted): string {
-  const { subject, publicKey, issuer, now, days } = wanted;
-  const day = 86_400_000;
+function buildCertificate(template: CertificateTemplate): string {
+  const { subject, publicKey, issuer, now, days } = template;
+  const dayMs = 86_400_000;
   const spki = publicKey.export({ type: 'spki', format: 'der' });
   const algorithm = sequence(objectId([1, 2, 840, 10045, 4, 3, 2]));
   const serial = randomBytes(16);
@@ -66,10 +66,10 @@ function certificate(wanted: Wanted): string {
     integer(serial),
     algorithm,
     distinguishedName(issuer.name),
-    sequence(generalizedTime(now - day), generalizedTime(now + days * day)),
+    sequence(generalizedTime(now - dayMs), generalizedTime(now + days * dayMs)),
     distinguishedName(subject),
     spki,
-    tagged(3, sequence(...extensions(wanted))),
+    tagged(3, sequence(...buildExtensions(template))),
   );
   const signature = sign('sha256', body, issuer.privateKey);
   const der = sequence(body, algorithm, bitString(signature));
@@ -77,29 +77,29 @@ function certificate(wanted: Wanted): string {
   return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
 }
 
-function extensions({ publicKey, issuer, hosts }: Wanted): Buffer[] {
+function buildExtensions({ publicKey, issuer, hosts }: CertificateTemplate): Buffer[] {
   // The self-signed certificate is the CA.
   const isCa = publicKey === issuer.publicKey;
-  const list = [
+  const commonExtensions = [
     extension([2, 5, 29, 19], true, isCa ? sequence(der(0x01, Buffer.from([0xff]))) : sequence()),
     // keyCertSign and cRLSign, or digitalSignature.
     extension([2, 5, 29, 15], true, der(0x03, Buffer.from(isCa ? [1, 0x06] : [7, 0x80]))),
     extension([2, 5, 29, 14], false, der(0x04, keyId(publicKey))),
     extension([2, 5, 29, 35], false, sequence(der(0x80, keyId(issuer.publicKey)))),
   ];
-  if (isCa) return list;
+  if (isCa) return commonExtensions;
   // serverAuth for a certificate with host names, otherwise clientAuth.
   const usage = sequence(objectId([1, 3, 6, 1, 5, 5, 7, 3, hosts.length > 0 ? 1 : 2]));
-  const names = sequence(...hosts.map(hostName));
+  const names = sequence(...hosts.map(encodeAltName));
   return [
-    ...list,
+    ...commonExtensions,
     extension([2, 5, 29, 37], false, usage),
     ...(hosts.length > 0 ? [extension([2, 5, 29, 17], false, names)] : []),
   ];
 }
 
 /** Encodes a subject alternative name as a DNS name or an IP address. */
-function hostName(host: string): Buffer {
+function encodeAltName(host: string): Buffer {
   const version = isIP(host);
   if (version === 0) return der(0x82, Buffer.from(host, 'ascii'));
   if (version === 4) return der(0x87, Buffer.from(host.split('.').map(Number)));
@@ -152,7 +152,8 @@ function objectId(numbers: readonly number[]): Buffer {
   const bytes = [first * 40 + second];
   for (const number of rest) {
     const groups = [number & 0x7f];
-    for (let left = number >>> 7; left > 0; left >>>= 7) groups.unshift((left & 0x7f) | 0x80);
+    for (let remaining = number >>> 7; remaining > 0; remaining >>>= 7)
+      groups.unshift((remaining & 0x7f) | 0x80);
     bytes.push(...groups);
   }
   return der(0x06, Buffer.from(bytes));

@@ -44,10 +44,10 @@ export function pairProblem(cert: string, key: string): string | undefined {
     return 'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW';
   }
   try {
-    const own = createPrivateKey(key);
+    const privateKey = createPrivateKey(key);
     const [first, ...others] = blocks.map((block) => new X509Certificate(block));
-    if (first?.checkPrivateKey(own) !== false) return undefined;
-    return others.some((one) => one.checkPrivateKey(own))
+    if (first?.checkPrivateKey(privateKey) !== false) return undefined;
+    return others.some((certificate) => certificate.checkPrivateKey(privateKey))
       ? 'key values mismatch: the certificate for this key is not the first one in its ' +
           'file. Move it to the top'
       : 'key values mismatch: the key belongs to another certificate';
@@ -79,6 +79,6 @@ export function isWeaklySigned(text: string): boolean {
  * with SHA-1, because Go programs of etcd 2's era accepted those. Otherwise Node's default level
  * applies.
  */
-export function leniency(texts: readonly string[]): { readonly ciphers?: string } {
-  return texts.some(isWeaklySigned) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};
+export function leniency(pemTexts: readonly string[]): { readonly ciphers?: string } {
+  return pemTexts.some(isWeaklySigned) ? { ciphers: `${DEFAULT_CIPHERS}:@SECLEVEL=0` } : {};
 }

@@ -51,17 +51,17 @@ export class TlsFiles {
   readonly #options: TlsFilesOptions;
   readonly #timer: Timer | undefined;
   readonly #servers = new Set<Server>();
-  #complainedAt = -Infinity;
-  #seen: string;
+  #lastRejectionLoggedAt = -Infinity;
+  #lastFingerprint: string;
   #content: Content;
   #dialContext: SecureContext | undefined;
 
   /** Reads the files. Throws TlsFilesError. */
   constructor(options: TlsFilesOptions) {
     this.#options = options;
-    this.#seen = this.#fingerprint();
+    this.#lastFingerprint = this.#fingerprint();
     this.#content = readContent(options.names);
-    this.#warn();
+    this.#warnAboutProblems();
     if (this.#files().length === 0) return;
     this.#timer = options.clock.every(tlsReloadMs, () => this.refresh(), { background: true });
   }
@@ -71,7 +71,10 @@ export class TlsFiles {
    * default minimum is TLS 1.2.
    */
   dialContext(): SecureContext {
-    this.#dialContext ??= createSecureContext({ ...this.#pair(), ca: this.#trusted() });
+    this.#dialContext ??= createSecureContext({
+      ...this.#baseContextOptions(),
+      ca: this.#trustedCas(),
+    });
     return this.#dialContext;
   }
 
@@ -89,14 +92,14 @@ export class TlsFiles {
   /** Keeps the server's certificates in sync with the files, and logs the handshakes that it rejects. */
   follow(server: Server): void {
     this.#servers.add(server);
-    server.on('tlsClientError', (error, socket) => this.#complain(error, socket));
+    server.on('tlsClientError', (error, socket) => this.#logRejection(error, socket));
   }
 
   /** Reloads the files if they have changed. Runs every second and never throws. */
   refresh(): void {
-    const now = this.#fingerprint();
-    if (now === this.#seen) return;
-    this.#seen = now;
+    const fingerprint = this.#fingerprint();
+    if (fingerprint === this.#lastFingerprint) return;
+    this.#lastFingerprint = fingerprint;
     const { names, logger } = this.#options;
     const files = this.#files();
     try {
@@ -104,7 +107,7 @@ export class TlsFiles {
       this.#dialContext = undefined;
       for (const server of this.#servers) server.setSecureContext(this.#serverContextOptions());
       logger.info('reloaded the changed certificate files', { files });
-      this.#warn();
+      this.#warnAboutProblems();
     } catch (error) {
       logger.error(
         'the changed certificate files cannot be used; keeping the previous certificates',
@@ -126,14 +129,17 @@ export class TlsFiles {
     return [certFile, keyFile, ...caFiles].filter((file) => file !== undefined);
   }
 
-  #warn(): void {
+  #warnAboutProblems(): void {
     const { names, logger, clock } = this.#options;
     const { cert, ca } = this.#content;
     const { certFile } = names;
-    const [own] = certificateBlocks(cert ?? '');
-    const end = own === undefined ? '' : new X509Certificate(own).validTo;
-    if (Date.parse(end) < clock.wallTime()) {
-      logger.warn('the certificate has expired; clients will reject it', { file: certFile, end });
+    const [leafCert] = certificateBlocks(cert ?? '');
+    const expiry = leafCert === undefined ? '' : new X509Certificate(leafCert).validTo;
+    if (Date.parse(expiry) < clock.wallTime()) {
+      logger.warn('the certificate has expired; clients will reject it', {
+        file: certFile,
+        end: expiry,
+      });
     }
     const texts = new Map(names.caFiles.map((file, i) => [file, ca[i] ?? '']));
     if (certFile !== undefined) texts.set(certFile, cert ?? '');
@@ -144,19 +150,19 @@ export class TlsFiles {
         cure: 'create new certificates with SHA-256 (openssl: -sha256)',
       });
     }
-    this.#warnOfOpenKey();
+    this.#warnIfKeyIsExposed();
   }
 
   /** Anyone who can read the key can impersonate this server. */
-  #warnOfOpenKey(): void {
+  #warnIfKeyIsExposed(): void {
     const { names, logger } = this.#options;
     if (names.keyFile === undefined) return;
     const mode = statSync(names.keyFile, { throwIfNoEntry: false })?.mode ?? 0;
     if ((mode & 0o077) === 0) return;
-    const found = (mode & 0o777).toString(8);
+    const octalMode = (mode & 0o777).toString(8);
     logger.warn('the private key is accessible to other users; mode 0600 is recommended', {
       file: names.keyFile,
-      mode: found,
+      mode: octalMode,
     });
   }
 
@@ -174,61 +180,62 @@ export class TlsFiles {
       .join();
   }
 
-  #pair(): SecureContextOptions {
+  #baseContextOptions(): SecureContextOptions {
     const { cert, key, ca } = this.#content;
     const { protocol = {} } = this.#options.names;
-    const lenient = leniency([cert ?? '', ...ca]);
-    const isLenient = lenient.ciphers !== undefined && protocol.ciphers !== undefined;
+    const legacyOptions = leniency([cert ?? '', ...ca]);
+    const needsLegacyLevel = legacyOptions.ciphers !== undefined && protocol.ciphers !== undefined;
     return {
-      ...lenient,
+      ...legacyOptions,
       ...(cert === undefined || key === undefined ? {} : { cert, key }),
       minVersion: 'TLSv1.2',
       ...protocol,
-      ...(isLenient ? { ciphers: `${protocol.ciphers}:@SECLEVEL=0` } : {}),
+      ...(needsLegacyLevel ? { ciphers: `${protocol.ciphers}:@SECLEVEL=0` } : {}),
     };
   }
 
-  #trusted(): string[] {
+  #trustedCas(): string[] {
     const { names, roots } = this.#options;
     return names.caFiles.length > 0 ? [...this.#content.ca] : [...roots()];
   }
 
   #serverContextOptions(): SecureContextOptions {
-    if (!this.#options.names.clientCertAuth) return this.#pair();
+    if (!this.#options.names.clientCertAuth) return this.#baseContextOptions();
     // Disable session tickets, because a client with a ticket is admitted without presenting its
     // certificate, which may have expired since.
     const secureOptions = constants.SSL_OP_NO_TICKET;
-    return { ...this.#pair(), ca: this.#trusted(), secureOptions };
+    return { ...this.#baseContextOptions(), ca: this.#trustedCas(), secureOptions };
   }
 
   /** Logs at most once per second, because anyone can connect repeatedly. */
-  #complain(error: Error, socket: TLSSocket): void {
+  #logRejection(error: Error, socket: TLSSocket): void {
     const { clock, logger } = this.#options;
     const now = clock.now();
-    if (now - this.#complainedAt < 1_000) return;
-    this.#complainedAt = now;
+    if (now - this.#lastRejectionLoggedAt < 1_000) return;
+    this.#lastRejectionLoggedAt = now;
     // The socket has the reason why a certificate was rejected. In that case `error` says only that
     // the connection was closed.
-    const refusal = socket.authorizationError as Error | string | null | undefined;
-    const why = refusal === 'INVALID_PURPOSE' ? forServersOnly : errorMessage(refusal ?? error);
-    logger.warn('rejected connection', { remote: socket.remoteAddress, error: why });
+    const certError = socket.authorizationError as Error | string | null | undefined;
+    const reason =
+      certError === 'INVALID_PURPOSE' ? serverOnlyCertMessage : errorMessage(certError ?? error);
+    logger.warn('rejected connection', { remote: socket.remoteAddress, error: reason });
   }
 }
 
-const forServersOnly =
+const serverOnlyCertMessage =
   'its certificate is for servers only: the extended key usage must also include clientAuth';
 
 function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
-  const cert = certFile === undefined ? undefined : read(certFile);
-  const key = keyFile === undefined ? undefined : read(keyFile);
+  const cert = certFile === undefined ? undefined : readPemOrThrow(certFile);
+  const key = keyFile === undefined ? undefined : readPemOrThrow(keyFile);
   const ca = caFiles.map(readCertificates);
   if (certFile !== undefined) readCertificates(certFile);
   if (cert === undefined || key === undefined) return { cert, key, ca };
-  const pair = `the certificate and key in ${certFile ?? ''} and ${keyFile ?? ''}`;
+  const subject = `the certificate and key in ${certFile ?? ''} and ${keyFile ?? ''}`;
   const details = { certFile, keyFile };
   const problem = pairProblem(cert, key);
   if (problem !== undefined) {
-    throw new TlsFilesError('E_TLS_FILES', `cannot use ${pair}: ${problem}`, { details });
+    throw new TlsFilesError('E_TLS_FILES', `cannot use ${subject}: ${problem}`, { details });
   }
   try {
     // Pass an empty CA list, because loading Node's default CAs takes 20 ms.
@@ -236,7 +243,7 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
   } catch (error) {
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `cannot use ${pair}: ${errorMessage(error)}. Create a new pair (openssl: -newkey ` +
+      `cannot use ${subject}: ${errorMessage(error)}. Create a new pair (openssl: -newkey ` +
         'rsa:2048 -sha256)',
       { cause: error, details },
     );
@@ -246,7 +253,7 @@ function readContent({ certFile, keyFile, caFiles }: TlsFileNames): Content {
 
 /** Reads a file of PEM certificates, and checks that each one parses. */
 function readCertificates(file: string): string {
-  const text = read(file);
+  const text = readPemOrThrow(file);
   const blocks = certificateBlocks(text);
   try {
     if (blocks.length === 0) throw new Error('no PEM certificate found');
@@ -262,15 +269,15 @@ function readCertificates(file: string): string {
   }
 }
 
-function read(file: string): string {
+function readPemOrThrow(file: string): string {
   try {
     return readPemFile(file);
   } catch (error) {
-    const missing = systemErrorCode(error) === 'ENOENT';
-    const why = missing ? 'no such file or directory' : errorMessage(error);
+    const isMissing = systemErrorCode(error) === 'ENOENT';
+    const reason = isMissing ? 'no such file or directory' : errorMessage(error);
     throw new TlsFilesError(
       'E_TLS_FILES',
-      `open ${file}: ${why}. Specify a PEM file that this process can read`,
+      `open ${file}: ${reason}. Specify a PEM file that this process can read`,
       { cause: error, details: { file } },
     );
   }

@@ -24,15 +24,15 @@ export function trustedCertificates(
 ): string[] {
   const file = environment['SSL_CERT_FILE'] ?? '';
   const directories = (environment['SSL_CERT_DIR'] ?? '').split(':').filter((dir) => dir !== '');
-  const own = file === '' ? undefined : readOrUndefined(file);
-  const system = file === '' || directories.length === 0 ? systemBundle() : undefined;
-  const found = new Set([own, system, ...directories.flatMap(readDirectory)]);
-  found.delete(undefined);
-  const roots = system === undefined ? rootCertificates : [];
-  return [...[...found].filter((text) => text !== undefined), ...roots];
+  const fileCerts = file === '' ? undefined : readOrUndefined(file);
+  const systemCerts = file === '' || directories.length === 0 ? readSystemBundle() : undefined;
+  const pemTexts = new Set([fileCerts, systemCerts, ...directories.flatMap(readDirectory)]);
+  pemTexts.delete(undefined);
+  const roots = systemCerts === undefined ? rootCertificates : [];
+  return [...[...pemTexts].filter((text) => text !== undefined), ...roots];
 }
 
-function systemBundle(): string | undefined {
+function readSystemBundle(): string | undefined {
   for (const path of systemBundles) {
     const text = readOrUndefined(path);
     if (text !== undefined) return text;

@@ -53,26 +53,26 @@ export async function poll<T>(
   signal?.throwIfAborted();
   const deadline = clock.now() + timeoutMs;
   const delays = backoff({ firstMs: options.intervalMs ?? 5, maxMs: options.intervalMaxMs ?? 100 });
-  const end = new AbortController();
-  const late = clock.sleep(timeoutMs, { signal: end.signal }).then(
+  const cancelTimers = new AbortController();
+  const timeout = clock.sleep(timeoutMs, { signal: cancelTimers.signal }).then(
     () => {
       throw new PollTimeoutError('E_TIMEOUT', `${options.what}: timed out after ${timeoutMs} ms`);
     },
     () => undefined,
   );
-  const onAbort = (): void => end.abort(signal?.reason);
+  const onAbort = (): void => cancelTimers.abort(signal?.reason);
   signal?.addEventListener('abort', onAbort, { once: true });
   try {
     for (;;) {
-      const result = await Promise.race([attempt(), late]);
+      const result = await Promise.race([attempt(), timeout]);
       if (result !== undefined) return result;
       signal?.throwIfAborted();
       const pauseMs = Math.min(delays.next(), Math.max(0, deadline - clock.now()));
-      await Promise.race([clock.sleep(pauseMs, { signal: end.signal }), late]);
+      await Promise.race([clock.sleep(pauseMs, { signal: cancelTimers.signal }), timeout]);
       signal?.throwIfAborted();
     }
   } finally {
     signal?.removeEventListener('abort', onAbort);
-    end.abort();
+    cancelTimers.abort();
   }
 }

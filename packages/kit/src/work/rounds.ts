@@ -3,7 +3,7 @@ import { errorMessage } from '../errors/errors.js';
 import type { Clock } from '../seams/clock.js';
 import type { Logger } from '../seams/log.js';
 
-export type RoundsOptions = {
+export type PeriodicTaskOptions = {
   readonly clock: Clock;
   /** The delay between the end of a round and the next round, unless `wake` is called. */
   readonly periodMs: number;
@@ -26,58 +26,67 @@ export type RoundsOptions = {
 };
 
 /** Caps the cooldown, because a long round has spent more time waiting for the store than working. */
-const restMaxMs = 1_000;
+const cooldownMaxMs = 1_000;
 
 /** Runs one round at a time. The first round starts immediately. */
 export class Rounds {
-  readonly #options: RoundsOptions;
+  readonly #options: PeriodicTaskOptions;
   readonly #closing = new AbortController();
-  readonly #ended: Promise<void>;
+  readonly #loop: Promise<void>;
   /** Aborted by a `wake` that came after the latest round started. */
-  #news = new AbortController();
+  #wakeup = new AbortController();
   #isFailing = false;
 
-  constructor(options: RoundsOptions) {
+  constructor(options: PeriodicTaskOptions) {
     this.#options = options;
-    this.#ended = this.#run();
+    this.#loop = this.#run();
   }
 
   /** Signals a change, so that a new round starts soon after this call. */
   wake(): void {
-    this.#news.abort();
+    this.#wakeup.abort();
   }
 
   /** Stops scheduling rounds, and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#ended;
+    await this.#loop;
   }
 
   async #run(): Promise<void> {
-    const { clock, periodMs, retryMs = periodMs, gatherMs, rest = 0, round } = this.#options;
+    const {
+      clock,
+      periodMs,
+      retryMs = periodMs,
+      gatherMs: debounceMs,
+      rest: cooldownFactor = 0,
+      round,
+    } = this.#options;
     while (!this.#closing.signal.aborted) {
-      this.#news = new AbortController();
-      const { signal } = this.#news;
-      const beginMs = clock.now();
+      this.#wakeup = new AbortController();
+      const { signal } = this.#wakeup;
+      const startMs = clock.now();
       await round().then(
         () => (this.#isFailing = false),
-        (error: unknown) => this.#tell(error),
+        (error: unknown) => this.#logFailure(error),
       );
       const endMs = clock.now();
-      const restMs = this.#isFailing ? 0 : Math.min(rest * (endMs - beginMs), restMaxMs);
+      const cooldownMs = this.#isFailing
+        ? 0
+        : Math.min(cooldownFactor * (endMs - startMs), cooldownMaxMs);
       await this.#sleep(this.#isFailing ? retryMs : periodMs, signal);
-      if (signal.aborted) await this.#sleep(Math.max(gatherMs, endMs + restMs - clock.now()));
+      if (signal.aborted) await this.#sleep(Math.max(debounceMs, endMs + cooldownMs - clock.now()));
     }
   }
 
-  #tell(error: unknown): void {
+  #logFailure(error: unknown): void {
     const { logger, failure } = this.#options;
     if (!this.#isFailing) logger.warn(failure, { error: errorMessage(error) });
     this.#isFailing = true;
   }
 
-  async #sleep(ms: number, news?: AbortSignal): Promise<void> {
-    const signals = [this.#closing.signal, ...(news === undefined ? [] : [news])];
+  async #sleep(ms: number, wakeSignal?: AbortSignal): Promise<void> {
+    const signals = [this.#closing.signal, ...(wakeSignal === undefined ? [] : [wakeSignal])];
     const signal = AbortSignal.any(signals);
     await this.#options.clock.sleep(ms, { signal }).catch(() => undefined);
   }

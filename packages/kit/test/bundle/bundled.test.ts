@@ -5,57 +5,60 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { asFunction, encodeCompiled, readBundle, runBundle } from '../../src/bundle/bundled.js';
 
-let folder: string;
-const read = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${folder}/`));
-const put = (name: string, content: string | Buffer, seconds = 1_000): void => {
-  writeFileSync(join(folder, name), content);
-  utimesSync(join(folder, name), seconds, seconds);
+let dir: string;
+const loadBundle = (): ReturnType<typeof readBundle> => readBundle(pathToFileURL(`${dir}/`));
+const writeFixture = (name: string, content: string | Buffer, mtimeSeconds = 1_000): void => {
+  writeFileSync(join(dir, name), content);
+  utimesSync(join(dir, name), mtimeSeconds, mtimeSeconds);
 };
 /** Returns the global value that the bundled program set. */
-const ran = (): unknown => Reflect.get(globalThis, 'bundledTest');
+const programResult = (): unknown => Reflect.get(globalThis, 'bundledTest');
 
 const program = asFunction("globalThis.bundledTest = require('node:path').sep;");
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'corral-bundled-'));
-  put('main.cjs', program);
-  put('inputs.json', '["./compiled"]');
-  put('compiled', '', 999);
+  dir = mkdtempSync(join(tmpdir(), 'corral-bundled-'));
+  writeFixture('main.cjs', program);
+  writeFixture('inputs.json', '["./compiled"]');
+  writeFixture('compiled', '', 999);
 });
 
 afterEach(() => {
   Reflect.deleteProperty(globalThis, 'bundledTest');
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 test('does not run the program until run() is called', () => {
-  const bundled = read();
-  expect(ran()).toBeUndefined();
-  bundled?.run();
-  expect(ran()).toBe('/');
+  const bundle = loadBundle();
+  expect(programResult()).toBeUndefined();
+  bundle?.run();
+  expect(programResult()).toBe('/');
 });
 
 /** Returns the contents of a V8 code cache file for the program. */
-function compiled(): Buffer {
-  const made = read()!;
-  made.run();
-  return encodeCompiled(made.source, made.script.createCachedData());
+function buildCodeCache(): Buffer {
+  const bundle = loadBundle()!;
+  bundle.run();
+  return encodeCompiled(bundle.source, bundle.script.createCachedData());
 }
 
 test('runs the program from a valid code cache', () => {
-  put('main.compiled', compiled());
-  const bundled = read();
-  expect(bundled?.script.cachedDataRejected).toBe(false);
-  bundled?.run();
-  expect(ran()).toBe('/');
+  writeFixture('main.compiled', buildCodeCache());
+  const bundle = loadBundle();
+  expect(bundle?.script.cachedDataRejected).toBe(false);
+  bundle?.run();
+  expect(programResult()).toBe('/');
 });
 
 test('runs the program if V8 rejects the code cache', () => {
-  put('main.compiled', encodeCompiled(Buffer.from(program), Buffer.from('of another version')));
-  const bundled = read();
-  expect(bundled?.script.cachedDataRejected).toBe(true);
-  bundled?.run();
-  expect(ran()).toBe('/');
+  writeFixture(
+    'main.compiled',
+    encodeCompiled(Buffer.from(program), Buffer.from('of another version')),
+  );
+  const bundle = loadBundle();
+  expect(bundle?.script.cachedDataRejected).toBe(true);
+  bundle?.run();
+  expect(programResult()).toBe('/');
 });
 
 test.each([
@@ -65,62 +68,65 @@ test.each([
     'that belongs to different source code',
     (bytes: Buffer) => encodeCompiled(Buffer.from('x'), bytes.subarray(8)),
   ],
-])('ignores a code cache %s', (_, damaged) => {
-  put('main.compiled', damaged(compiled()));
+])('ignores a code cache %s', (_, damage) => {
+  writeFixture('main.compiled', damage(buildCodeCache()));
   // V8 received no cached data, so it had nothing to reject.
-  expect(read()?.script.cachedDataRejected).toBeUndefined();
+  expect(loadBundle()?.script.cachedDataRejected).toBeUndefined();
 });
 
 test('ignores a code cache from another Node version, which could crash V8', () => {
   const { version } = process;
   Object.defineProperty(process, 'version', { value: 'v20.0.0' });
-  const bytes = compiled();
+  const bytes = buildCodeCache();
   Object.defineProperty(process, 'version', { value: version });
-  put('main.compiled', bytes);
-  expect(read()?.script.cachedDataRejected).toBeUndefined();
+  writeFixture('main.compiled', bytes);
+  expect(loadBundle()?.script.cachedDataRejected).toBeUndefined();
 });
 
 test('runs the bundle in strict mode, like an ES module', () => {
-  put('main.cjs', asFunction('globalThis.bundledTest = (function () { return this; })();'));
-  read()?.run();
-  expect(ran()).toBeUndefined();
+  writeFixture(
+    'main.cjs',
+    asFunction('globalThis.bundledTest = (function () { return this; })();'),
+  );
+  loadBundle()?.run();
+  expect(programResult()).toBeUndefined();
 });
 
 test('gives a module its original location and supports dynamic imports', async () => {
-  put('late.mjs', 'export default 7;');
+  writeFixture('late.mjs', 'export default 7;');
   const lines = [
     "const { url, dirname } = metaOfBundled('../lib/a.js');",
-    `const late = importBundled(new URL('../${basename(folder)}/late.mjs', url).href);`,
+    `const late = importBundled(new URL('../${basename(dir)}/late.mjs', url).href);`,
     'globalThis.bundledTest = { dirname, late };',
   ];
-  put('main.cjs', asFunction(lines.join('\n')));
+  writeFixture('main.cjs', asFunction(lines.join('\n')));
 
-  read()?.run();
+  loadBundle()?.run();
 
-  const { dirname, late } = ran() as { dirname: string; late: Promise<object> };
-  expect(dirname).toBe(join(folder, '../lib/'));
-  expect(await late).toMatchObject({ default: 7 });
+  const { dirname, late: imported } = programResult() as { dirname: string; late: Promise<object> };
+  expect(dirname).toBe(join(dir, '../lib/'));
+  expect(await imported).toMatchObject({ default: 7 });
 });
 
 test('does not run the bundle when source maps are enabled', () => {
-  const url = pathToFileURL(`${folder}/`);
-  const before = process.sourceMapsEnabled;
-  onTestFinished(() => process.setSourceMapsEnabled(before));
+  const url = pathToFileURL(`${dir}/`);
+  const wasEnabled = process.sourceMapsEnabled;
+  onTestFinished(() => process.setSourceMapsEnabled(wasEnabled));
 
   process.setSourceMapsEnabled(true);
   expect(runBundle(url)).toBe(false);
-  expect(ran()).toBeUndefined();
+  expect(programResult()).toBeUndefined();
   process.setSourceMapsEnabled(false);
   expect(runBundle(url)).toBe(true);
-  expect(ran()).toBe('/');
+  expect(programResult()).toBe('/');
 });
 
 test('ignores a bundle that is older than one of its inputs', () => {
-  put('compiled', '', 1_001);
-  expect(read()).toBeUndefined();
+  writeFixture('compiled', '', 1_001);
+  expect(loadBundle()).toBeUndefined();
 });
 
 test('ignores a bundle whose inputs.json is missing', () => {
-  rmSync(join(folder, 'inputs.json'));
-  expect(read()).toBeUndefined();
+  rmSync(join(dir, 'inputs.json'));
+  expect(loadBundle()).toBeUndefined();
 });

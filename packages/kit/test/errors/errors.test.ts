@@ -19,27 +19,33 @@ it('omits the cause property when no cause is given', () => {
 });
 
 it('returns the code of a system error only if it is a string', () => {
-  const refused = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
-  const odd = Object.assign(new Error('x'), { code: 7 });
+  const connectionRefused = Object.assign(new Error('x'), { code: 'ECONNREFUSED' });
+  const numericCodeError = Object.assign(new Error('x'), { code: 7 });
 
-  const codes = [refused, odd, new Error('x'), 'ECONNREFUSED', undefined].map(systemErrorCode);
+  const codes = [
+    connectionRefused,
+    numericCodeError,
+    new Error('x'),
+    'ECONNREFUSED',
+    undefined,
+  ].map(systemErrorCode);
 
   expect(codes).toEqual(['ECONNREFUSED', undefined, undefined, undefined, undefined]);
 });
 
 it('lists the inner errors of a dial that failed on several addresses', () => {
-  const parts = [
+  const dialErrors = [
     new Error('connect ECONNREFUSED ::1:1'),
     new Error('connect ECONNREFUSED 127.0.0.1:1'),
   ];
 
-  const message = errorMessage(new AggregateError(parts));
+  const message = errorMessage(new AggregateError(dialErrors));
 
   expect(message).toBe('connect ECONNREFUSED ::1:1, connect ECONNREFUSED 127.0.0.1:1');
 });
 
 it('returns a non-empty message for any thrown value', () => {
-  const said = [new TypeError(), new Error('why'), 'text', 7, undefined].map(errorMessage);
+  const messages = [new TypeError(), new Error('why'), 'text', 7, undefined].map(errorMessage);
 
-  expect(said).toEqual(['TypeError', 'why', 'text', '7', 'undefined']);
+  expect(messages).toEqual(['TypeError', 'why', 'text', '7', 'undefined']);
 });

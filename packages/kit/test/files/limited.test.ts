@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { collectLimited, describeLimit, readLimited, readLimitedSync } from '../../src/index.js';
 
-function fileWith(content: string): string {
+function createTempFile(content: string): string {
   const directory = mkdtempSync(join(tmpdir(), 'corral-limited-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'file'), content);
@@ -23,12 +23,12 @@ describe.each([
   const content = '0123456789'.repeat(20_480);
 
   it('reads a file of exactly the limit, and an empty file', async () => {
-    expect(String(await read(fileWith(content), content.length))).toBe(content);
-    expect(String(await read(fileWith(''), 1))).toBe('');
+    expect(String(await read(createTempFile(content), content.length))).toBe(content);
+    expect(String(await read(createTempFile(''), 1))).toBe('');
   });
 
   it('rejects a file one byte over the limit, and states the limit', async () => {
-    await expect(read(fileWith(`${content}!`), content.length)).rejects.toMatchObject({
+    await expect(read(createTempFile(`${content}!`), content.length)).rejects.toMatchObject({
       code: 'E_TOO_LARGE',
       message: 'larger than the limit of 200 KiB',
     });
@@ -44,7 +44,7 @@ describe.each([
 });
 
 it('reads only one byte past the limit from a descriptor, and leaves it open', () => {
-  const descriptor = openSync(fileWith('0123456789'), 'r');
+  const descriptor = openSync(createTempFile('0123456789'), 'r');
   onTestFinished(() => closeSync(descriptor));
 
   expect(() => readLimitedSync(descriptor, 4)).toThrow('limit of 4 bytes');

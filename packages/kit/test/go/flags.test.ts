@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { goFlagsMessage, parseGoBoolean, parseGoFlags } from '../../src/go/flags.js';
 
-const known = new Map([
+const declaredFlags = new Map([
   ['name', { boolean: false }],
   ['v', { boolean: true }],
 ]);
 
-function parsed(...words: string[]): unknown {
-  const result = parseGoFlags(words, known);
+function parseOrError(...args: string[]): unknown {
+  const result = parseGoFlags(args, declaredFlags);
   if (!result.ok) return goFlagsMessage(result.problem);
   return { values: Object.fromEntries(result.flags.values), rest: result.flags.rest };
 }
@@ -29,8 +29,8 @@ describe('parseGoFlags', () => {
     [['-', '-v'], {}, ['-', '-v']],
     [['', '-v'], {}, ['', '-v']],
     [[], {}, []],
-  ])('parses %j', (words, values, rest) => {
-    expect(parsed(...words)).toEqual({ values, rest });
+  ])('parses %j', (args, values, rest) => {
+    expect(parseOrError(...args)).toEqual({ values, rest });
   });
 
   it.each([
@@ -42,8 +42,8 @@ describe('parseGoFlags', () => {
     [['--=x'], 'bad flag syntax: --=x'],
     [['-h'], 'help requested'],
     [['--help'], 'help requested'],
-  ])('rejects %j', (words, message) => {
-    expect(parsed(...words)).toBe(message);
+  ])('rejects %j', (args, message) => {
+    expect(parseOrError(...args)).toBe(message);
   });
 
   it('joins the values of a repeatable flag with commas', () => {
@@ -66,8 +66,8 @@ it.each([
   ['1 t T TRUE true True', true],
   ['0 f F FALSE false False', false],
   ['yes no on tRUE 2 -1 truefalse', undefined],
-])('parses %s as %j, like strconv.ParseBool', (words, value) => {
-  expect(words.split(' ').map(parseGoBoolean)).toEqual(words.split(' ').map(() => value));
+])('parses %s as %j, like strconv.ParseBool', (spellings, value) => {
+  expect(spellings.split(' ').map(parseGoBoolean)).toEqual(spellings.split(' ').map(() => value));
 });
 
 it('does not parse the empty string as a boolean', () => {

@@ -22,6 +22,6 @@ it.each([
   [110_750, '1m50.75s'],
   [3_600_000, '1h0m0s'],
   [7_203_000, '2h0m3s'],
-])('formats %d ms as %s', (milliseconds, written) => {
-  expect(goDuration(milliseconds)).toBe(written);
+])('formats %d ms as %s', (milliseconds, expected) => {
+  expect(goDuration(milliseconds)).toBe(expected);
 });

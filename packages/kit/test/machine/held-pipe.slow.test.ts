@@ -11,14 +11,14 @@ import { HeldPipeError, heldPipeVariable, joinOwner } from '../../src/machine/he
 import { systemClock } from '../../src/seams/clock.js';
 import { poll } from '../../src/work/retry.js';
 
-const library = JSON.stringify(new URL('../../dist/index.js', import.meta.url).href);
+const libraryUrl = JSON.stringify(new URL('../../dist/index.js', import.meta.url).href);
 
 /** Starts a child that connects to its owner as `owner`, runs `body`, and stays alive until something stops it. */
 function startChild(
   body: string,
   environment: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  const program = `import { connectToOwner } from ${library};
+  const program = `import { connectToOwner } from ${libraryUrl};
     const owner = connectToOwner(process.env, () => process.exit(7));
     const alive = setInterval(() => {}, 1_000);
     ${body}`;
@@ -30,7 +30,7 @@ function startChild(
   return child;
 }
 
-async function firstText(stream: Readable): Promise<string> {
+async function readFirstChunk(stream: Readable): Promise<string> {
   const [chunk] = (await once(stream, 'data')) as [Buffer];
   return chunk.toString('utf8');
 }
@@ -41,19 +41,19 @@ it('reports READY=1 only once when ready() is called twice', async () => {
   let received = '';
   pipe.on('data', (chunk: Buffer) => (received += chunk.toString('utf8')));
 
-  const told = await firstText(child.stdout!);
+  const output = await readFirstChunk(child.stdout!);
   child.kill('SIGKILL');
   await once(pipe, 'close');
 
-  expect([told, received]).toEqual(['told\n', 'READY=1\n']);
+  expect([output, received]).toEqual(['told\n', 'READY=1\n']);
 });
 
 it.each([
   ['', 'owner.ready();'],
   [', even before it has reported readiness', ''],
-])('exits when the owner closes the pipe%s', async (_, before) => {
-  const child = startChild(`${before} console.log('up');`);
-  await firstText(child.stdout!);
+])('exits when the owner closes the pipe%s', async (_, setupCode) => {
+  const child = startChild(`${setupCode} console.log('up');`);
+  await readFirstChunk(child.stdout!);
 
   (child.stdio[3] as Duplex).destroy();
   const [code] = (await once(child, 'exit')) as [number];
@@ -85,20 +85,20 @@ it.each(['0', '1', '2', '-1', 'x', '3.5', ''])('ignores %j as a pipe descriptor'
 });
 
 it('throws with a remedy if the announced pipe does not exist', () => {
-  const act = (): unknown => joinOwner({ [heldPipeVariable]: '999' }, () => undefined);
+  const connect = (): unknown => joinOwner({ [heldPipeVariable]: '999' }, () => undefined);
 
-  expect(act).toThrow(HeldPipeError);
-  expect(act).toThrow(expect.objectContaining({ code: 'E_HELD_PIPE' }));
-  expect(act).toThrow('Unset CORRAL_HELD_PIPE');
+  expect(connect).toThrow(HeldPipeError);
+  expect(connect).toThrow(expect.objectContaining({ code: 'E_HELD_PIPE' }));
+  expect(connect).toThrow('Unset CORRAL_HELD_PIPE');
 });
 
 it('calls systemd-notify when NOTIFY_SOCKET is set', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'corral-notify-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const said = join(dir, 'said');
+  const argsFile = join(dir, 'said');
   writeFileSync(
     join(dir, 'systemd-notify'),
-    `#!/bin/sh\necho "$@" >${said}.new\nmv ${said}.new ${said}\n`,
+    `#!/bin/sh\necho "$@" >${argsFile}.new\nmv ${argsFile}.new ${argsFile}\n`,
   );
   chmodSync(join(dir, 'systemd-notify'), 0o755);
 
@@ -106,10 +106,10 @@ it('calls systemd-notify when NOTIFY_SOCKET is set', async () => {
     NOTIFY_SOCKET: '/run/none',
     PATH: `${dir}:${process.env['PATH'] ?? ''}`,
   });
-  const words = await poll(
+  const notifyArgs = await poll(
     () => {
       try {
-        return readFileSync(said, 'utf8');
+        return readFileSync(argsFile, 'utf8');
       } catch {
         return undefined;
       }
@@ -117,5 +117,5 @@ it('calls systemd-notify when NOTIFY_SOCKET is set', async () => {
     { clock: systemClock, what: 'systemd-notify to be called', timeoutMs: 15_000 },
   );
 
-  expect(words).toBe('--ready\n');
+  expect(notifyArgs).toBe('--ready\n');
 });

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { ownHome, ownUserId } from '../../src/machine/identity.js';
 import { tellNotTested } from '../../src/testing/index.js';
 
-const unknown = 54_321;
+const unknownUid = 54_321;
 const isRoot = process.getuid?.() === 0;
 if (!isRoot) tellNotTested('running as an unknown user is not tested: it requires root');
 
@@ -15,16 +15,16 @@ it('returns the ID and home directory of the current user', () => {
 });
 
 it.runIf(isRoot)('returns an ID and a home directory for a user without a passwd entry', () => {
-  const built = join(import.meta.dirname, '../../dist/machine/identity.js');
-  const script = `import('${built}').then((m) => console.log(m.currentUserId(), m.homeDirectory()))`;
+  const modulePath = join(import.meta.dirname, '../../dist/machine/identity.js');
+  const script = `import('${modulePath}').then((m) => console.log(m.currentUserId(), m.homeDirectory()))`;
   const options = {
-    uid: unknown,
-    gid: unknown,
+    uid: unknownUid,
+    gid: unknownUid,
     env: { TMPDIR: '/some' },
     encoding: 'utf8',
   } as const;
 
-  const said = execFileSync(process.execPath, ['-e', script], options);
+  const output = execFileSync(process.execPath, ['-e', script], options);
 
-  expect(said).toBe(`${unknown} /some/home-${unknown}\n`);
+  expect(output).toBe(`${unknownUid} /some/home-${unknownUid}\n`);
 });

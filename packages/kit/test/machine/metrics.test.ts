@@ -26,11 +26,11 @@ describe('Counter', () => {
 
 describe('DurationHistogram', () => {
   it('renders cumulative buckets in seconds', () => {
-    const durations = new Durations(doublingBounds(0.5, 2), 'sync_seconds');
+    const histogram = new Durations(doublingBounds(0.5, 2), 'sync_seconds');
 
-    for (const ms of [250, 500, 750, 4_000]) durations.add(ms);
+    for (const ms of [250, 500, 750, 4_000]) histogram.add(ms);
 
-    expect(durations.render()).toEqual([
+    expect(histogram.render()).toEqual([
       '# TYPE sync_seconds histogram',
       'sync_seconds_bucket{le="0.5"} 2',
       'sync_seconds_bucket{le="1"} 3',
@@ -48,25 +48,25 @@ describe('DurationHistogram', () => {
   });
 
   it('keeps a separate series for each label set', () => {
-    const durations = new Durations([1], 'handling_seconds');
+    const histogram = new Durations([1], 'handling_seconds');
 
-    durations.add(100, 'method="GET"');
-    durations.add(2_000, 'method="PUT"');
+    histogram.add(100, 'method="GET"');
+    histogram.add(2_000, 'method="PUT"');
 
-    expect(durations.render()).toContain('handling_seconds_bucket{method="GET",le="1"} 1');
-    expect(durations.render()).toContain('handling_seconds_sum{method="PUT"} 2');
+    expect(histogram.render()).toContain('handling_seconds_bucket{method="GET",le="1"} 1');
+    expect(histogram.render()).toContain('handling_seconds_sum{method="PUT"} 2');
   });
 });
 
 it('collects the memory, CPU time and file descriptors of the process', async () => {
-  const figures = await processFigures();
+  const metrics = await processFigures();
 
-  expect(figures.get('process_resident_memory_bytes')).toBeGreaterThan(1e6);
-  expect(figures.get('process_cpu_seconds_total')).toBeGreaterThan(0);
-  expect(figures.get('process_start_time_seconds')).toBeGreaterThan(1e9);
+  expect(metrics.get('process_resident_memory_bytes')).toBeGreaterThan(1e6);
+  expect(metrics.get('process_cpu_seconds_total')).toBeGreaterThan(0);
+  expect(metrics.get('process_start_time_seconds')).toBeGreaterThan(1e9);
   if (process.platform !== 'linux') return;
-  expect(figures.get('process_open_fds')).toBeGreaterThan(2);
-  const memory = figures.get('process_virtual_memory_bytes') ?? 0;
-  expect(figures.get('process_virtual_memory_max_bytes')).toBeGreaterThan(memory);
-  expect(figures.get('process_max_fds')).toBeGreaterThan(figures.get('process_open_fds') ?? 0);
+  expect(metrics.get('process_open_fds')).toBeGreaterThan(2);
+  const memory = metrics.get('process_virtual_memory_bytes') ?? 0;
+  expect(metrics.get('process_virtual_memory_max_bytes')).toBeGreaterThan(memory);
+  expect(metrics.get('process_max_fds')).toBeGreaterThan(metrics.get('process_open_fds') ?? 0);
 });

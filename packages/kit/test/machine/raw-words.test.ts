@@ -4,9 +4,9 @@ import { ownVariables, ownWords, rawTextBytes, startableWords } from '../../src/
 
 describe('readRawArgs', () => {
   it('recovers the bytes that Node replaced from the original command line', () => {
-    const shown = ['node', '--flag', 'main.js', 'a', 'b\udcff', ''];
+    const cmdline = ['node', '--flag', 'main.js', 'a', 'b\udcff', ''];
 
-    expect(ownWords(['a', 'b\ufffd', ''], () => shown)).toEqual(['a', 'b\udcff', '']);
+    expect(ownWords(['a', 'b\ufffd', ''], () => cmdline)).toEqual(['a', 'b\udcff', '']);
     expect(ownWords(['\ufffd'], () => ['node', '\ufffd'])).toEqual(['\ufffd']);
   });
 
@@ -14,19 +14,19 @@ describe('readRawArgs', () => {
     ['is unavailable', undefined],
     ['has different arguments', ['node', 'a', 'c']],
     ['is incomplete', ['b\udcff']],
-  ])('throws if bytes were replaced and the original command line %s', (_, shown) => {
-    expect(() => ownWords(['a', 'b\ufffd'], () => shown)).toThrow(
+  ])('throws if bytes were replaced and the original command line %s', (_, cmdline) => {
+    expect(() => ownWords(['a', 'b\ufffd'], () => cmdline)).toThrow(
       'argument 2 contains either invalid UTF-8 or the character U+FFFD',
     );
-    expect(ownWords(['a', 'b'], () => shown)).toEqual(['a', 'b']);
+    expect(ownWords(['a', 'b'], () => cmdline)).toEqual(['a', 'b']);
   });
 });
 
 it('recovers the raw bytes of environment variables if the system exposes them', () => {
-  const given = { A: '1', B: '\ufffd=' };
+  const env = { A: '1', B: '\ufffd=' };
 
-  expect(ownVariables(given, () => ['A=2', 'B=\udcff='])).toEqual({ A: '1', B: '\udcff=' });
-  expect(ownVariables(given, () => undefined)).toEqual(given);
+  expect(ownVariables(env, () => ['A=2', 'B=\udcff='])).toEqual({ A: '1', B: '\udcff=' });
+  expect(ownVariables(env, () => undefined)).toEqual(env);
 });
 
 describe('toSpawnableArgs', () => {
@@ -35,15 +35,15 @@ describe('toSpawnableArgs', () => {
   });
 
   it('passes every byte to the spawned program', () => {
-    const every = String.fromCharCode(...Array.from({ length: 255 }, (_, at) => at + 1));
-    const raw = every.replace(/[\x80-\xff]/g, (one) => {
-      return String.fromCharCode(0xdc00 + one.charCodeAt(0));
+    const allBytes = String.fromCharCode(...Array.from({ length: 255 }, (_, i) => i + 1));
+    const raw = allBytes.replace(/[\x80-\xff]/g, (character) => {
+      return String.fromCharCode(0xdc00 + character.charCodeAt(0));
     });
-    const words = [raw, '', "-n %s'\\", 'a\n\n', 'ü', '\udcff'.repeat(100_000)];
-    const [file = '', ...rest] = startableWords(['printf', '%s\\0', ...words]);
+    const args = [raw, '', "-n %s'\\", 'a\n\n', 'ü', '\udcff'.repeat(100_000)];
+    const [file = '', ...rest] = startableWords(['printf', '%s\\0', ...args]);
 
-    const shown = execFileSync(file, rest, { maxBuffer: 2 ** 20 });
+    const output = execFileSync(file, rest, { maxBuffer: 2 ** 20 });
 
-    expect(shown.equals(rawTextBytes(words.map((word) => `${word}\0`).join('')))).toBe(true);
+    expect(output.equals(rawTextBytes(args.map((arg) => `${arg}\0`).join('')))).toBe(true);
   });
 });

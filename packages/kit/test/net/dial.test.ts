@@ -41,8 +41,14 @@ it.each([undefined, '', '7', '7.2.1', 'a.b', '7.-1', '256.1', '7.256', ' 7.2', '
 
 it('maps wildcard and loopback hosts to the node address, if there is one', () => {
   const hosts = ['::', '0.0.0.0', 'localhost', '127.0.0.1', '10.0.0.5'];
-  const home = '127.9.0.1';
+  const nodeAddress = '127.9.0.1';
 
-  expect(hosts.map((host) => hostHere(host, home))).toEqual([home, home, home, home, '10.0.0.5']);
+  expect(hosts.map((host) => hostHere(host, nodeAddress))).toEqual([
+    nodeAddress,
+    nodeAddress,
+    nodeAddress,
+    nodeAddress,
+    '10.0.0.5',
+  ]);
   expect(hosts.map((host) => hostHere(host, undefined))).toEqual(hosts);
 });

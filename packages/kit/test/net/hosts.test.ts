@@ -6,18 +6,18 @@ it.each([
   ['::1', '[::1]'],
   ['127.0.0.1', '127.0.0.1'],
   ['example.com', 'example.com'],
-])('formats %s as %s in a URL, and converts it back', (host, shown) => {
-  expect(bracketed(host)).toBe(shown);
-  expect(unbracketed(new URL(`ws://${shown}:1`).hostname)).toBe(host);
+])('formats %s as %s in a URL, and converts it back', (host, urlHost) => {
+  expect(bracketed(host)).toBe(urlHost);
+  expect(unbracketed(new URL(`ws://${urlHost}:1`).hostname)).toBe(host);
 });
 
 it('sends only host names as SNI, and verifies the intended host instead of the dialed one', () => {
   const certificate = { subject: {}, subjectaltname: 'DNS:a.example, IP Address:10.0.0.1' };
-  const check = (host: string): boolean =>
+  const isAccepted = (host: string): boolean =>
     serverIdentity(host).checkServerIdentity('dialled.example', certificate as never) === undefined;
 
   expect(serverIdentity('a.example').servername).toBe('a.example');
   expect(serverIdentity('10.0.0.1').servername).toBe('');
-  expect(['a.example', '10.0.0.1'].map(check)).toEqual([true, true]);
-  expect(['dialled.example', '10.0.0.2'].map(check)).toEqual([false, false]);
+  expect(['a.example', '10.0.0.1'].map(isAccepted)).toEqual([true, true]);
+  expect(['dialled.example', '10.0.0.2'].map(isAccepted)).toEqual([false, false]);
 });

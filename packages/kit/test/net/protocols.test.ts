@@ -9,15 +9,15 @@ import { Protocols } from '../../src/net/protocols.js';
  * Sends `text` one byte at a time, each after the previous one was read. Returns the detected
  * protocol and the bytes read until then.
  */
-async function taker(text: string): Promise<string> {
-  const protocols = new Protocols(60_000, () => undefined);
+async function detectProtocol(text: string): Promise<string> {
+  const detector = new Protocols(60_000, () => undefined);
   const server = createServer();
   onTestFinished(() => void server.close());
-  const taken = new Promise<string>((resolve) => {
-    protocols.serve((_socket, bytes) => resolve(`HTTP/2: ${bytes.toString()}`));
+  const detected = new Promise<string>((resolve) => {
+    detector.serve((_socket, bytes) => resolve(`HTTP/2: ${bytes.toString()}`));
     server.on('connection', (socket) => {
-      const toHttp1 = (bytes: Buffer): void => resolve(`HTTP/1.1: ${bytes.toString()}`);
-      protocols.choose(socket, () => undefined, toHttp1);
+      const onHttp1 = (bytes: Buffer): void => resolve(`HTTP/1.1: ${bytes.toString()}`);
+      detector.choose(socket, () => undefined, onHttp1);
       socket.on('data', () => client.write(text.slice(socket.bytesRead, socket.bytesRead + 1)));
     });
   });
@@ -25,13 +25,13 @@ async function taker(text: string): Promise<string> {
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
   client.write(text.slice(0, 1));
-  return taken.finally(() => client.destroy());
+  return detected.finally(() => client.destroy());
 }
 
 it.each([
   ['GET /version HTTP/1.1', 'HTTP/1.1: G'],
   ['PUT /v2/keys/a HTTP/1.1', 'HTTP/1.1: PU'],
   ['PRI * HTTP/2.0', 'HTTP/2: PRI'],
-])('detects the protocol of %s from as few bytes as possible', async (text, told) => {
-  expect(await taker(text)).toBe(told);
+])('detects the protocol of %s from as few bytes as possible', async (text, expected) => {
+  expect(await detectProtocol(text)).toBe(expected);
 });

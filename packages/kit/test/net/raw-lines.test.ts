@@ -9,52 +9,67 @@ import { Duplex } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { takeRawLines } from '../../src/index.js';
 
-type Seen = { readonly line: string; readonly name: string | undefined; readonly body: string };
+type RecordedRequest = {
+  readonly line: string;
+  readonly name: string | undefined;
+  readonly body: string;
+};
 
 /** Creates a server that records each request and responds with `responseBody`. */
-function noting(answer = ''): { readonly server: Server; readonly seen: Seen[] } {
-  const seen: Seen[] = [];
+function createRecordingServer(responseBody = ''): {
+  readonly server: Server;
+  readonly seen: RecordedRequest[];
+} {
+  const requests: RecordedRequest[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];
     const { method = '', url = '', headers } = request;
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => {
       const body = Buffer.concat(chunks).toString();
-      seen.push({ line: `${method} ${url}`, name: headers['x-name'] as string | undefined, body });
-      response.end(answer);
+      requests.push({
+        line: `${method} ${url}`,
+        name: headers['x-name'] as string | undefined,
+        body,
+      });
+      response.end(responseBody);
     });
   });
   takeRawLines(server);
-  return { server, seen };
+  return { server, seen: requests };
 }
 
 /**
  * Delivers each of `packets` separately on a new connection to the server. Resolves with the status
  * lines of the responses.
  */
-async function send(server: Server, parts: readonly Buffer[], answers: number): Promise<string[]> {
+async function send(
+  server: Server,
+  packets: readonly Buffer[],
+  responseCount: number,
+): Promise<string[]> {
   let text = '';
-  let onAll = (): void => undefined;
-  const done = new Promise<void>((resolve) => (onAll = resolve));
-  const lines = (): string[] => text.match(/HTTP\/1\.1 \d+/g) ?? [];
+  let resolveDone = (): void => undefined;
+  const done = new Promise<void>((resolve) => (resolveDone = resolve));
+  const statusLines = (): string[] => text.match(/HTTP\/1\.1 \d+/g) ?? [];
   const socket = new Duplex({
     read: () => undefined,
-    write(chunk: Buffer, _encoding, written) {
+    write(chunk: Buffer, _encoding, callback) {
       text += chunk.toString();
-      if (lines().length >= answers) onAll();
-      written();
+      if (statusLines().length >= responseCount) resolveDone();
+      callback();
     },
   });
   server.emit('connection', socket);
-  for (const part of parts) socket.push(part);
+  for (const packet of packets) socket.push(packet);
   await done;
   socket.destroy();
-  return lines();
+  return statusLines();
 }
 
 const body = 'value=日本 GET /é HTTP/1.1\r\n\r\nGET /ü';
 const chunk = 'é\r\n\r\nGET /é HTTP/1.1\r\n\r\n';
-const conversation = Buffer.from(
+const pipelinedRequests = Buffer.from(
   [
     `PUT /v2/keys/日本 HTTP/1.1\r\nHost: a\r\nX-Name: é\r\n`,
     `Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
@@ -65,7 +80,7 @@ const conversation = Buffer.from(
     'GET /\xff HTTP/1.1\r\nHost: a\r\n\r\n',
   ].join(''),
 );
-const understood: readonly Seen[] = [
+const expectedRequests: readonly RecordedRequest[] = [
   { line: 'PUT /v2/keys/%E6%97%A5%E6%9C%AC', name: 'Ã©', body },
   { line: 'GET /%C3%A9?x=%C3%BC', name: undefined, body: '' },
   { line: 'POST /%C3%B6', name: undefined, body: chunk },
@@ -75,36 +90,36 @@ const understood: readonly Seen[] = [
 
 describe('non-ASCII bytes in request lines', () => {
   it('encodes only the request lines, wherever the packets are split', async () => {
-    const { server, seen } = noting();
-    const { length } = conversation;
+    const { server, seen: requests } = createRecordingServer();
+    const { length } = pipelinedRequests;
 
     for (let cut = 1; cut <= length; cut += 1) {
-      const parts = [conversation.subarray(0, cut), conversation.subarray(cut)];
-      const answers = await send(
+      const packets = [pipelinedRequests.subarray(0, cut), pipelinedRequests.subarray(cut)];
+      const statusLines = await send(
         server,
-        parts.filter((part) => part.length > 0),
-        understood.length,
+        packets.filter((packet) => packet.length > 0),
+        expectedRequests.length,
       );
 
-      expect(answers, `cut at ${cut}`).toEqual(understood.map(() => 'HTTP/1.1 200'));
-      expect(seen.splice(0), `cut at ${cut}`).toEqual(understood);
+      expect(statusLines, `cut at ${cut}`).toEqual(expectedRequests.map(() => 'HTTP/1.1 200'));
+      expect(requests.splice(0), `cut at ${cut}`).toEqual(expectedRequests);
     }
   });
 
   it('handles requests that arrive one byte at a time', async () => {
-    const { server, seen } = noting();
+    const { server, seen: requests } = createRecordingServer();
 
     await send(
       server,
-      Array.from(conversation, (byte) => Buffer.of(byte)),
-      understood.length,
+      Array.from(pipelinedRequests, (byte) => Buffer.of(byte)),
+      expectedRequests.length,
     );
 
-    expect(seen).toEqual(understood);
+    expect(requests).toEqual(expectedRequests);
   });
 
   it('handles pipelined requests while large responses cause backpressure', async () => {
-    const { server, seen } = noting('x'.repeat(100_000));
+    const { server, seen: requests } = createRecordingServer('x'.repeat(100_000));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const socket: Socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
@@ -118,21 +133,21 @@ describe('non-ASCII bytes in request lines', () => {
     let bytes = 0;
     for await (const data of socket) {
       bytes += (data as Buffer).length;
-      if (bytes >= lines.length * 100_000 && seen.length === lines.length) break;
+      if (bytes >= lines.length * 100_000 && requests.length === lines.length) break;
     }
 
-    expect(seen.map(({ line }) => line)).toEqual(
+    expect(requests.map(({ line }) => line)).toEqual(
       lines.map((line) => encodeURI(line).replace('%20', ' ')),
     );
   });
 
   it('still lets Node reject a malformed request', async () => {
-    const { server, seen } = noting();
-    const refused = 'GET /é HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n';
+    const { server, seen: requests } = createRecordingServer();
+    const invalidRequest = 'GET /é HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n';
 
-    const answers = await send(server, [Buffer.from(refused)], 1);
+    const statusLines = await send(server, [Buffer.from(invalidRequest)], 1);
 
-    expect(answers).toEqual(['HTTP/1.1 400']);
-    expect(seen).toEqual([]);
+    expect(statusLines).toEqual(['HTTP/1.1 400']);
+    expect(requests).toEqual([]);
   });
 });

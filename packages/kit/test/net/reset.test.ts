@@ -5,28 +5,28 @@ import type { AddressInfo, Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { resetConnection } from '../../src/net/reset.js';
 
-async function connection(): Promise<readonly [Socket, Socket]> {
+async function connectPair(): Promise<readonly [Socket, Socket]> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const near = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [taken] = await Promise.all([once(server, 'connection'), once(near, 'connect')]);
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [accepted] = await Promise.all([once(server, 'connection'), once(client, 'connect')]);
   onTestFinished(() => void server.close());
-  return [near, (taken[0] as Socket).resume()];
+  return [client, (accepted[0] as Socket).resume()];
 }
 
 it('makes the peer see ECONNRESET', async () => {
-  const [near, far] = await connection();
+  const [client, peer] = await connectPair();
 
-  resetConnection(near);
+  resetConnection(client);
 
-  expect(await once(far, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
+  expect(await once(peer, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
 });
 
 it('closes a connection whose shutdown is already in progress', async () => {
-  const [near] = await connection();
+  const [client] = await connectPair();
 
-  near.end();
-  process.nextTick(() => resetConnection(near));
+  client.end();
+  process.nextTick(() => resetConnection(client));
 
-  expect(await once(near, 'close')).toEqual([false]);
+  expect(await once(client, 'close')).toEqual([false]);
 });

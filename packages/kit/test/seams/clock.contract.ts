@@ -8,10 +8,10 @@ export type ClockUnderTest = {
   readonly until: <T>(promise: Promise<T>) => Promise<T>;
 };
 
-export function describeClock(name: string, make: () => ClockUnderTest): void {
+export function describeClock(name: string, createClock: () => ClockUnderTest): void {
   describe(`${name} (Clock contract)`, () => {
     it('advances monotonic time during a sleep', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const before = clock.now();
 
       await until(clock.sleep(20));
@@ -20,7 +20,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
     });
 
     it('reports wall time in epoch milliseconds, and advances it during a sleep', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const before = clock.wallTime();
 
       await until(clock.sleep(20));
@@ -30,7 +30,7 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
     });
 
     it('runs each timer once, in order of due time', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const order: string[] = [];
 
       clock.setTimer(30, () => order.push('late'));
@@ -41,66 +41,66 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
     });
 
     it('does not run a canceled timer, and tolerates a second cancel', async () => {
-      const { clock, until } = make();
-      let ran = 0;
-      const timer = clock.setTimer(5, () => (ran += 1));
+      const { clock, until } = createClock();
+      let callCount = 0;
+      const timer = clock.setTimer(5, () => (callCount += 1));
 
       timer.cancel();
       timer.cancel();
       await until(clock.sleep(30));
 
-      expect(ran).toBe(0);
+      expect(callCount).toBe(0);
     });
 
     it('never runs a timer synchronously', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const order: string[] = [];
 
-      const ran = new Promise<void>((resolve) => {
+      const fired = new Promise<void>((resolve) => {
         clock.setTimer(0, () => {
           order.push('timer');
           resolve();
         });
       });
       order.push('caller');
-      await until(ran);
+      await until(fired);
 
       expect(order).toEqual(['caller', 'timer']);
     });
 
     it('does not fire timers of 2^31 ms or more early', async () => {
-      const { clock, until } = make();
-      let ran = 0;
+      const { clock, until } = createClock();
+      let callCount = 0;
 
       const timers = [2 ** 31, 2 ** 40, Number.POSITIVE_INFINITY].map((delayMs) =>
-        clock.setTimer(delayMs, () => (ran += 1), { background: true }),
+        clock.setTimer(delayMs, () => (callCount += 1), { background: true }),
       );
       await until(clock.sleep(30));
       for (const timer of timers) timer.cancel();
 
-      expect(ran).toBe(0);
+      expect(callCount).toBe(0);
     });
 
     it('repeats until canceled from inside the callback', async () => {
-      const { clock, until } = make();
-      let ran = 0;
+      const { clock, until } = createClock();
+      let callCount = 0;
 
-      const three = new Promise<void>((resolve) => {
+      const thirdCall = new Promise<void>((resolve) => {
         const timer = clock.every(5, () => {
-          ran += 1;
-          if (ran < 3) return;
+          callCount += 1;
+          if (callCount < 3) return;
           timer.cancel();
           resolve();
         });
       });
-      await until(three);
+      await until(thirdCall);
       await until(clock.sleep(30));
 
-      expect(ran).toBe(3);
+      expect(callCount).toBe(3);
     });
 
     it('rejects a sleep with the abort reason, whether aborted before or during it', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const controller = new AbortController();
       const reason = new Error('enough');
 
@@ -108,15 +108,15 @@ export function describeClock(name: string, make: () => ClockUnderTest): void {
       controller.abort(reason);
       const after = clock.sleep(60_000, { signal: controller.signal });
 
-      const ends = await until(Promise.allSettled([during, after]));
-      expect(ends).toEqual([
+      const results = await until(Promise.allSettled([during, after]));
+      expect(results).toEqual([
         { status: 'rejected', reason },
         { status: 'rejected', reason },
       ]);
     });
 
     it('removes its abort listener when a sleep finishes', async () => {
-      const { clock, until } = make();
+      const { clock, until } = createClock();
       const signal = new CountingSignal();
 
       await until(clock.sleep(1, { signal: signal.signal }));
@@ -137,14 +137,14 @@ export class CountingSignal {
     const { signal } = this.controller;
     const add = signal.addEventListener.bind(signal);
     const remove = signal.removeEventListener.bind(signal);
-    signal.addEventListener = (...words: Parameters<typeof add>): void => {
+    signal.addEventListener = (...args: Parameters<typeof add>): void => {
       this.listeners += 1;
       this.added += 1;
-      add(...words);
+      add(...args);
     };
-    signal.removeEventListener = (...words: Parameters<typeof remove>): void => {
+    signal.removeEventListener = (...args: Parameters<typeof remove>): void => {
       this.listeners -= 1;
-      remove(...words);
+      remove(...args);
     };
   }
 

@@ -26,34 +26,34 @@ describeClock('ManualClock', () => {
 });
 
 it('handles events that arrived while the process was blocked before firing an awake timer', async () => {
-  const heard: string[] = [];
+  const events: string[] = [];
 
-  const over = new Promise<void>((resolve) => {
+  const timerFired = new Promise<void>((resolve) => {
     setAwakeTimer(systemClock, 50, () => {
-      heard.push('timer');
+      events.push('timer');
       resolve();
     });
   });
-  setImmediate(() => heard.push('input'));
-  const end = performance.now() + 100;
-  while (performance.now() < end);
-  await over;
+  setImmediate(() => events.push('input'));
+  const busyUntil = performance.now() + 100;
+  while (performance.now() < busyUntil);
+  await timerFired;
 
-  expect(heard).toEqual(['input', 'timer']);
+  expect(events).toEqual(['input', 'timer']);
 });
 
 it('fires an awake timer only after its full delay, unless it is canceled', async () => {
   const clock = new ManualClock();
   const fired: string[] = [];
   setAwakeTimer(clock, 95, () => fired.push('kept'));
-  const other = setAwakeTimer(clock, 95, () => fired.push('cancelled'));
+  const canceledTimer = setAwakeTimer(clock, 95, () => fired.push('cancelled'));
 
   await clock.advance(94);
-  const early = [...fired];
-  other.cancel();
+  const firedBeforeDelay = [...fired];
+  canceledTimer.cancel();
   await clock.advance(1);
 
-  expect([early, fired]).toEqual([[], ['kept']]);
+  expect([firedBeforeDelay, fired]).toEqual([[], ['kept']]);
 });
 
 it('does not keep the process alive for background timers', async () => {
@@ -64,9 +64,13 @@ it('does not keep the process alive for background timers', async () => {
     systemClock.every(1_000_000, () => {}, { background: true });
     console.log('armed');`;
 
-  const ran = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program], {
-    timeout: 15_000,
-  });
+  const result = await promisify(execFile)(
+    process.execPath,
+    ['--input-type=module', '-e', program],
+    {
+      timeout: 15_000,
+    },
+  );
 
-  expect(ran.stdout).toBe('armed\n');
+  expect(result.stdout).toBe('armed\n');
 });

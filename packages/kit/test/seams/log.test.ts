@@ -5,7 +5,7 @@ import type { LogLevel } from '../../src/seams/log.js';
 import { ManualClock } from '../../src/testing/manual-clock.js';
 import { RecordingLog } from '../../src/testing/recording-log.js';
 
-function logger(enabled?: (level: LogLevel) => boolean): {
+function createLogger(enabled?: (level: LogLevel) => boolean): {
   readonly log: ReturnType<typeof jsonLogger>;
   readonly lines: string[];
 } {
@@ -17,7 +17,7 @@ function logger(enabled?: (level: LogLevel) => boolean): {
 }
 
 it('writes the time, level, message and fields as one line', () => {
-  const { log, lines } = logger();
+  const { log, lines } = createLogger();
 
   log.info('became leader', { term: 3, id: 18_446_744_073_709_551_615n });
 
@@ -29,23 +29,23 @@ it('writes the time, level, message and fields as one line', () => {
 
 it('omits debug lines by default, and checks the level for each line', () => {
   let debug = false;
-  const { log: quiet, lines: quietLines } = logger();
-  const { log, lines } = logger((level) => level !== 'debug' || debug);
+  const { log: defaultLog, lines: defaultLines } = createLogger();
+  const { log, lines } = createLogger((level) => level !== 'debug' || debug);
 
-  quiet.debug('a');
+  defaultLog.debug('a');
   log.debug('b');
   debug = true;
   log.debug('c');
 
-  expect(quietLines).toEqual([]);
+  expect(defaultLines).toEqual([]);
   expect(lines.map((line) => (JSON.parse(line) as { msg: string }).msg)).toEqual(['c']);
 });
 
 it('does not let fields forge a line, a level or a terminal escape sequence', () => {
-  const { log, lines } = logger();
-  const nasty = 'a\n{"level":"error"}\u001b[2J\u009b2J\u2028b\u007f';
+  const { log, lines } = createLogger();
+  const malicious = 'a\n{"level":"error"}\u001b[2J\u009b2J\u2028b\u007f';
 
-  log.warn('key', { key: nasty, level: 'info', msg: 'other', time: 'never' });
+  log.warn('key', { key: malicious, level: 'info', msg: 'other', time: 'never' });
 
   expect(lines).toHaveLength(1);
   expect(lines[0]!.match(/[^\x20-\x7e]/g)).toEqual(['\n']);
@@ -53,23 +53,23 @@ it('does not let fields forge a line, a level or a terminal escape sequence', ()
     time: '1970-01-01T00:00:00.000Z',
     level: 'warn',
     msg: 'key',
-    key: nasty,
+    key: malicious,
   });
 });
 
 it('reports unprintable fields instead of throwing', () => {
-  const { log, lines } = logger();
-  const circle: Record<string, unknown> = {};
-  circle['self'] = circle;
+  const { log, lines } = createLogger();
+  const circular: Record<string, unknown> = {};
+  circular['self'] = circular;
 
-  log.error('it broke', { circle });
+  log.error('it broke', { circle: circular });
 
   expect(JSON.parse(lines[0]!)).toMatchObject({ level: 'error', msg: 'it broke' });
   expect(lines[0]).toContain('unprintable');
 });
 
 it('merges the fields of child loggers, and logs errors by their message', () => {
-  const { log, lines } = logger();
+  const { log, lines } = createLogger();
 
   const child = log.child({ node: 'n1', peer: 'a' }).child({ peer: 'b' });
   child.error('lost', { error: new AggregateError([new Error('x'), new Error('y')]) });

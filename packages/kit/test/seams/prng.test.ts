@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { randomPrng, seededPrng } from '../../src/seams/prng.js';
 
 /** The reference implementation of xoshiro128**, using bigints. */
-function reference(state: [bigint, bigint, bigint, bigint]): () => bigint {
-  const word = 0xffff_ffffn;
+function referenceXoshiro(state: [bigint, bigint, bigint, bigint]): () => bigint {
+  const mask = 0xffff_ffffn;
   const rotate = (value: bigint, bits: bigint): bigint =>
-    ((value << bits) | (value >> (32n - bits))) & word;
+    ((value << bits) | (value >> (32n - bits))) & mask;
   return () => {
-    const result = (rotate((state[1] * 5n) & word, 7n) * 9n) & word;
-    const shifted = (state[1] << 9n) & word;
+    const result = (rotate((state[1] * 5n) & mask, 7n) * 9n) & mask;
+    const shifted = (state[1] << 9n) & mask;
     state[2] ^= state[0];
     state[3] ^= state[1];
     state[1] ^= state[2];
@@ -22,12 +22,12 @@ function reference(state: [bigint, bigint, bigint, bigint]): () => bigint {
 }
 
 /** The first four outputs of splitmix32, using bigints. */
-function seeds(seed: bigint): bigint[] {
-  const word = 0xffff_ffffn;
+function referenceSplitmix(seed: bigint): bigint[] {
+  const mask = 0xffff_ffffn;
   return [1n, 2n, 3n, 4n].map((round) => {
-    let mixed = (seed + round * 0x9e3779b9n) & word;
-    mixed = ((mixed ^ (mixed >> 16n)) * 0x21f0aaadn) & word;
-    mixed = ((mixed ^ (mixed >> 15n)) * 0x735a2d97n) & word;
+    let mixed = (seed + round * 0x9e3779b9n) & mask;
+    mixed = ((mixed ^ (mixed >> 16n)) * 0x21f0aaadn) & mask;
+    mixed = ((mixed ^ (mixed >> 15n)) * 0x735a2d97n) & mask;
     return mixed ^ (mixed >> 15n);
   });
 }
@@ -36,7 +36,9 @@ describe('seededPrng', () => {
   it('matches xoshiro128** seeded by splitmix32, for any 32-bit seed', () => {
     fc.assert(
       fc.property(fc.nat(0xffff_ffff), (seed) => {
-        const next = reference(seeds(BigInt(seed)) as [bigint, bigint, bigint, bigint]);
+        const next = referenceXoshiro(
+          referenceSplitmix(BigInt(seed)) as [bigint, bigint, bigint, bigint],
+        );
         const prng = seededPrng(seed);
 
         for (let i = 0; i < 20; i += 1) {
@@ -68,19 +70,19 @@ describe('seededPrng', () => {
 
 describe('Prng.fork', () => {
   it('depends only on the seed and label, not on earlier draws', () => {
-    const early = seededPrng(5);
-    const late = seededPrng(5);
-    for (let i = 0; i < 100; i += 1) late.next();
+    const unused = seededPrng(5);
+    const used = seededPrng(5);
+    for (let i = 0; i < 100; i += 1) used.next();
 
-    expect(late.fork('disk').next()).toBe(early.fork('disk').next());
+    expect(used.fork('disk').next()).toBe(unused.fork('disk').next());
   });
 
   it('produces different streams for different labels and seeds', () => {
-    const firsts = [1, 2, 3].flatMap((seed) =>
+    const firstValues = [1, 2, 3].flatMap((seed) =>
       ['', 'disk', 'disc', 'network'].map((label) => seededPrng(seed).fork(label).next()),
     );
 
-    expect(new Set(firsts).size).toBe(12);
+    expect(new Set(firstValues).size).toBe(12);
   });
 
   it('does not advance the parent stream', () => {
@@ -92,7 +94,7 @@ describe('Prng.fork', () => {
 });
 
 it('seeds each randomPrng stream differently', () => {
-  const firsts = Array.from({ length: 8 }, () => randomPrng().next());
+  const firstValues = Array.from({ length: 8 }, () => randomPrng().next());
 
-  expect(new Set(firsts).size).toBeGreaterThan(6);
+  expect(new Set(firstValues).size).toBeGreaterThan(6);
 });

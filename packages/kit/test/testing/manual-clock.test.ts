@@ -4,16 +4,16 @@ import { ManualClock } from '../../src/testing/manual-clock.js';
 
 it('sets now() to the due time of each timer while it runs', async () => {
   const clock = new ManualClock();
-  const seen: number[] = [];
-  clock.setTimer(70, () => seen.push(clock.now()));
+  const firedAt: number[] = [];
+  clock.setTimer(70, () => firedAt.push(clock.now()));
   clock.setTimer(30, () => {
-    seen.push(clock.now());
-    clock.setTimer(20, () => seen.push(clock.now()));
+    firedAt.push(clock.now());
+    clock.setTimer(20, () => firedAt.push(clock.now()));
   });
 
   await clock.advance(100);
 
-  expect(seen).toEqual([30, 50, 70]);
+  expect(firedAt).toEqual([30, 50, 70]);
   expect(clock.now()).toBe(100);
 });
 
@@ -30,13 +30,13 @@ it('lets promises settle between two timers', async () => {
 
 it('steps the wall clock without moving monotonic time or running timers', async () => {
   const clock = new ManualClock({ wallTime: 1_000 });
-  let ran = 0;
-  clock.setTimer(10, () => (ran += 1));
+  let callCount = 0;
+  clock.setTimer(10, () => (callCount += 1));
 
   clock.stepWallTime(-500);
   await clock.advance(0);
 
-  expect([clock.now(), clock.wallTime(), ran]).toEqual([0, 500, 0]);
+  expect([clock.now(), clock.wallTime(), callCount]).toEqual([0, 500, 0]);
 });
 
 it('counts pending timers, so that tests can detect a leak', async () => {

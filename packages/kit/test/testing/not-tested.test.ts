@@ -5,13 +5,13 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { tellNotTested } from '../../src/testing/index.js';
 
 it('records a reason only once when it is reported several times', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-notes-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  vi.stubEnv('CORRAL_NOT_TESTED', folder);
+  const dir = mkdtempSync(join(tmpdir(), 'corral-notes-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  vi.stubEnv('CORRAL_NOT_TESTED', dir);
   onTestFinished(() => void vi.unstubAllEnvs());
 
   for (const line of ['no engine', 'no ssh', 'no engine']) tellNotTested(line);
 
-  const lines = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+  const lines = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'));
   expect(lines.sort()).toEqual(['no engine\n', 'no ssh\n']);
 });

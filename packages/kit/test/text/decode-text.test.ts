@@ -2,30 +2,33 @@
 import { describe, expect, it } from 'vitest';
 import { TextEncodingError, decodeText } from '../../src/text/decode-text.js';
 
-const clean = '#cloud-config\nhostname: grüße\n# 日本 𝄞\n';
+const expectedText = '#cloud-config\nhostname: grüße\n# 日本 𝄞\n';
 
-function bigEndian(text: string): Buffer {
+function encodeUtf16Be(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
 }
 
 describe('supported encodings and line endings', () => {
   it.each([
-    ['plain UTF-8', Buffer.from(clean)],
-    ['a byte-order mark', Buffer.from(`\uFEFF${clean}`)],
-    ['two byte-order marks, added by two editors', Buffer.from(`\uFEFF\uFEFF${clean}`)],
-    ['little-endian UTF-16', Buffer.from(`\uFEFF${clean}`, 'utf16le')],
-    ['big-endian UTF-16', bigEndian(`\uFEFF${clean}`)],
-    ['little-endian UTF-16 without a BOM', Buffer.from(clean, 'utf16le')],
-    ['big-endian UTF-16 without a BOM', bigEndian(clean)],
-    ['Windows line endings', Buffer.from(clean.replaceAll('\n', '\r\n'))],
-    ['line endings that were converted twice', Buffer.from(clean.replaceAll('\n', '\r\r\n'))],
-    ['classic Mac line endings', Buffer.from(clean.replaceAll('\n', '\r'))],
+    ['plain UTF-8', Buffer.from(expectedText)],
+    ['a byte-order mark', Buffer.from(`\uFEFF${expectedText}`)],
+    ['two byte-order marks, added by two editors', Buffer.from(`\uFEFF\uFEFF${expectedText}`)],
+    ['little-endian UTF-16', Buffer.from(`\uFEFF${expectedText}`, 'utf16le')],
+    ['big-endian UTF-16', encodeUtf16Be(`\uFEFF${expectedText}`)],
+    ['little-endian UTF-16 without a BOM', Buffer.from(expectedText, 'utf16le')],
+    ['big-endian UTF-16 without a BOM', encodeUtf16Be(expectedText)],
+    ['Windows line endings', Buffer.from(expectedText.replaceAll('\n', '\r\n'))],
+    [
+      'line endings that were converted twice',
+      Buffer.from(expectedText.replaceAll('\n', '\r\r\n')),
+    ],
+    ['classic Mac line endings', Buffer.from(expectedText.replaceAll('\n', '\r'))],
     [
       'UTF-16 with Windows line endings',
-      Buffer.from(`\uFEFF${clean.replaceAll('\n', '\r\n')}`, 'utf16le'),
+      Buffer.from(`\uFEFF${expectedText.replaceAll('\n', '\r\n')}`, 'utf16le'),
     ],
   ])('decodes %s', (_, bytes) => {
-    expect(decodeText(bytes)).toBe(clean);
+    expect(decodeText(bytes)).toBe(expectedText);
   });
 });
 
@@ -52,7 +55,14 @@ describe('invalid bytes', () => {
   it.each([
     ['Latin-1', Buffer.from('a: 1\nmotd: Grüße\n', 'latin1'), 2, 9, 0xfc, 'UTF-8'],
     ['Latin-1 followed by ASCII', Buffer.from('café au lait', 'latin1'), 1, 4, 0xe9, 'UTF-8'],
-    ['Latin-1 after a real replacement character', mixed(), 1, 2, 0xe9, 'UTF-8'],
+    [
+      'Latin-1 after a real replacement character',
+      latin1AfterReplacementChar(),
+      1,
+      2,
+      0xe9,
+      'UTF-8',
+    ],
     [
       'Latin-1 with classic Mac line endings',
       Buffer.from('a: 1\rb: é\r', 'latin1'),
@@ -63,27 +73,27 @@ describe('invalid bytes', () => {
     ],
     ['a truncated last character', Buffer.from('é').subarray(0, 1), 1, 1, 0xc3, 'UTF-8'],
     ['truncated UTF-16', Buffer.from('\uFEFFa\nb', 'utf16le').subarray(0, 7), 2, 1, 98, 'UTF-16'],
-    ['a lone UTF-16 surrogate', bigEndian('\uFEFFab\uD834c'), 1, 3, 0xd8, 'UTF-16'],
+    ['a lone UTF-16 surrogate', encodeUtf16Be('\uFEFFab\uD834c'), 1, 3, 0xd8, 'UTF-16'],
   ])('rejects %s and reports the position', (_, bytes, line, column, byte, encoding) => {
-    const shown = `0x${byte.toString(16).toUpperCase()}`;
-    const place = `line ${line}, column ${column}`;
+    const byteHex = `0x${byte.toString(16).toUpperCase()}`;
+    const position = `line ${line}, column ${column}`;
 
-    const error = thrownBy(() => decodeText(bytes));
+    const error = catchError(() => decodeText(bytes));
 
     expect(error).toBeInstanceOf(TextEncodingError);
     expect(error).toMatchObject({
       code: 'E_TEXT_ENCODING',
       details: { line, column, byte },
-      message: `${place}: the byte ${shown} is not valid ${encoding}. Save the file as UTF-8`,
+      message: `${position}: the byte ${byteHex} is not valid ${encoding}. Save the file as UTF-8`,
     });
   });
 });
 
-function mixed(): Buffer {
+function latin1AfterReplacementChar(): Buffer {
   return Buffer.concat([Buffer.from('\uFFFD'), Buffer.from('é', 'latin1')]);
 }
 
-function thrownBy(run: () => unknown): unknown {
+function catchError(run: () => unknown): unknown {
   try {
     run();
   } catch (error) {

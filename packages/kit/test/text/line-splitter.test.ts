@@ -3,28 +3,29 @@ import { expect, it } from 'vitest';
 import { LineSplitter, lineBytesMax } from '../../src/text/line-splitter.js';
 
 /** Returns a buffer whose `indexOf` reports to `onScanned` how many bytes each call scanned. */
-function countedPiece(text: string, looked: (bytes: number) => void): Buffer {
-  const piece = Buffer.from(text);
-  const find = piece.indexOf.bind(piece) as (value: number, from: number) => number;
+function instrumentedChunk(text: string, onScanned: (bytes: number) => void): Buffer {
+  const chunk = Buffer.from(text);
+  const find = chunk.indexOf.bind(chunk) as (value: number, from: number) => number;
   const indexOf = (value: number, from: number): number => {
-    const found = find(value, from);
-    looked((found === -1 ? piece.length : found + 1) - from);
-    return found;
+    const index = find(value, from);
+    onScanned((index === -1 ? chunk.length : index + 1) - from);
+    return index;
   };
-  return Object.assign(piece, { indexOf });
+  return Object.assign(chunk, { indexOf });
 }
 
 it('scans each byte once, however many chunks a line spans', () => {
   const splitter = new LineSplitter();
-  let looked = 0;
-  const push = (text: string) => splitter.push(countedPiece(text, (bytes) => (looked += bytes)));
+  let scannedBytes = 0;
+  const push = (text: string) =>
+    splitter.push(instrumentedChunk(text, (bytes) => (scannedBytes += bytes)));
 
-  const before = Array.from({ length: 100 }, () => push('0123456789')).flat();
+  const earlyLines = Array.from({ length: 100 }, () => push('0123456789')).flat();
   const lines = push('\nnext\n');
 
-  expect(before).toEqual([]);
+  expect(earlyLines).toEqual([]);
   expect(lines.map(({ text }) => text.length)).toEqual([1_000, 4]);
-  expect(looked).toBe(1_006);
+  expect(scannedBytes).toBe(1_006);
 });
 
 it('decodes a character that is split across two chunks', () => {
@@ -37,10 +38,10 @@ it('decodes a character that is split across two chunks', () => {
 
 it('truncates an overlong line and reports how many bytes were omitted', () => {
   const splitter = new LineSplitter();
-  const long = Buffer.from(`${'é'.repeat(lineBytesMax / 2 + 50)}\nnext\n`);
+  const longInput = Buffer.from(`${'é'.repeat(lineBytesMax / 2 + 50)}\nnext\n`);
 
   // The limit falls in the middle of a character.
-  const [first, second] = [splitter.push(Buffer.from('x')), splitter.push(long)];
+  const [first, second] = [splitter.push(Buffer.from('x')), splitter.push(longInput)];
 
   expect(first).toEqual([]);
   expect(second.map(({ text }) => text)).toEqual([

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { lineParts, readableLine } from '../../src/text/log-line.js';
 
-const line = (fields: object): string =>
+const jsonLine = (fields: object): string =>
   JSON.stringify({
     time: '2026-01-01T10:20:30.456Z',
     level: 'info',
@@ -12,13 +12,18 @@ const line = (fields: object): string =>
 
 describe('formatting log lines for a terminal', () => {
   it('shows the time of day, the message, and members by name and ID', () => {
-    const text = line({ pkg: 'etcdserver', term: 4, leader: 'a1', leaderName: 'n3' });
+    const text = jsonLine({ pkg: 'etcdserver', term: 4, leader: 'a1', leaderName: 'n3' });
 
     expect(readableLine(text)).toBe('10:20:30.456  lost leader  term=4 leader=n3 (a1)');
   });
 
   it('shows levels other than info, and quotes values that are not simple words', () => {
-    const text = line({ level: 'warn', reason: 'two words', urls: ['http://a'], hostName: 'b' });
+    const text = jsonLine({
+      level: 'warn',
+      reason: 'two words',
+      urls: ['http://a'],
+      hostName: 'b',
+    });
 
     expect(readableLine(text)).toBe(
       '10:20:30.456  WARN lost leader  reason="two words" urls=["http://a"] hostName=b',
@@ -35,7 +40,7 @@ describe('formatting log lines for a terminal', () => {
   );
 
   it('splits a line into parts that a web page can style', () => {
-    const text = line({ level: 'error', term: 4, reason: 'a\nb' });
+    const text = jsonLine({ level: 'error', term: 4, reason: 'a\nb' });
 
     expect(lineParts(text)).toEqual({
       clock: '10:20:30.456',
@@ -47,7 +52,7 @@ describe('formatting log lines for a terminal', () => {
   });
 
   it('escapes control characters, which a terminal would act on', () => {
-    const text = line({ msg: 'a\u001b[2J', key: '\u001b[2J\u009b' });
+    const text = jsonLine({ msg: 'a\u001b[2J', key: '\u001b[2J\u009b' });
 
     expect(readableLine(text)).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
   });

@@ -1,32 +1,32 @@
 import { expect, it } from 'vitest';
 import { hasRawBytes, percentEncoded, rawText, rawTextBytes, seededPrng } from '../../src/index.js';
 
-const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
+const latin1Bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 it.each([
   ['plain text', 'aü€😀\ufffd', Buffer.from('aü€😀\ufffd')],
-  ['bytes that are not valid UTF-8', 'a\udcffü\udc80', bytes('a\xff\xc3\xbc\x80')],
-  ['a truncated character', '\udce2\udc82a', bytes('\xe2\x82a')],
-  ['an encoded lone surrogate', '\udced\udca0\udc80', bytes('\xed\xa0\x80')],
-  ['a code point beyond Unicode', '\udcf4\udc90\udc80\udc80', bytes('\xf4\x90\x80\x80')],
-  ['an overlong encoding', '\udcc0\udc80', bytes('\xc0\x80')],
-])('round-trips %s', (_, text, whole) => {
-  expect(rawText(whole)).toBe(text);
-  expect(rawTextBytes(text)).toEqual(whole);
+  ['bytes that are not valid UTF-8', 'a\udcffü\udc80', latin1Bytes('a\xff\xc3\xbc\x80')],
+  ['a truncated character', '\udce2\udc82a', latin1Bytes('\xe2\x82a')],
+  ['an encoded lone surrogate', '\udced\udca0\udc80', latin1Bytes('\xed\xa0\x80')],
+  ['a code point beyond Unicode', '\udcf4\udc90\udc80\udc80', latin1Bytes('\xf4\x90\x80\x80')],
+  ['an overlong encoding', '\udcc0\udc80', latin1Bytes('\xc0\x80')],
+])('round-trips %s', (_, text, encoded) => {
+  expect(rawText(encoded)).toBe(text);
+  expect(rawTextBytes(text)).toEqual(encoded);
 });
 
 it('round-trips random byte sequences', () => {
   const prng = seededPrng(1);
-  const leads = [0x41, 0x80, 0xbf, 0xc3, 0xe2, 0xed, 0xf0, 0xf4, 0xff];
+  const byteChoices = [0x41, 0x80, 0xbf, 0xc3, 0xe2, 0xed, 0xf0, 0xf4, 0xff];
   for (let round = 0; round < 200; round += 1) {
-    const whole = Buffer.from(
-      Array.from({ length: 8 }, () => leads[prng.below(leads.length)] ?? 0),
+    const encoded = Buffer.from(
+      Array.from({ length: 8 }, () => byteChoices[prng.below(byteChoices.length)] ?? 0),
     );
-    const text = rawText(whole);
+    const text = rawText(encoded);
 
-    expect(rawTextBytes(text)).toEqual(whole);
+    expect(rawTextBytes(text)).toEqual(encoded);
     // Valid UTF-8 sequences are decoded as ordinary text.
-    expect(text.replace(/[\udc80-\udcff]/gu, '')).toBe(whole.toString().replaceAll('\ufffd', ''));
+    expect(text.replace(/[\udc80-\udcff]/gu, '')).toBe(encoded.toString().replaceAll('\ufffd', ''));
   }
 });
 

@@ -20,38 +20,41 @@ import { TlsFiles, TlsFilesError, leniency, tlsReloadMs } from '@corral/kit';
 import type { TlsFileNames } from '@corral/kit';
 import { ManualClock, RecordingLog, makeAuthority, opensslFound } from '@corral/kit/testing';
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-tls-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'corral-tls-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
 /** Uses openssl to write a copy of a key in another format, and returns its path. */
-function converted(key: string, name: string, how: readonly string[]): string {
-  const out = join(folder, name);
+function convertKey(key: string, name: string, formatArgs: readonly string[]): string {
+  const out = join(dir, name);
   if (!opensslFound) return out;
-  const password = how.includes('-aes128') ? ['-passout', 'pass:x'] : [];
-  execFileSync('openssl', ['pkey', '-in', key, '-out', out, ...how, ...password]);
+  const password = formatArgs.includes('-aes128') ? ['-passout', 'pass:x'] : [];
+  execFileSync('openssl', ['pkey', '-in', key, '-out', out, ...formatArgs, ...password]);
   return out;
 }
 
-function file(name: string, text: string | Buffer): string {
-  const path = join(folder, name);
+function writeFixture(name: string, text: string | Buffer): string {
+  const path = join(dir, name);
   writeFileSync(path, text);
   return path;
 }
 
-function open(names: Partial<TlsFileNames>, clock = new ManualClock()): TlsFiles & Disposable {
-  const all = { certFile: undefined, keyFile: undefined, caFiles: [], clientCertAuth: false };
+function openTlsFiles(
+  names: Partial<TlsFileNames>,
+  clock = new ManualClock(),
+): TlsFiles & Disposable {
+  const defaults = { certFile: undefined, keyFile: undefined, caFiles: [], clientCertAuth: false };
   const logger = log;
-  const files = new TlsFiles({ names: { ...all, ...names }, roots: () => [], clock, logger });
+  const files = new TlsFiles({ names: { ...defaults, ...names }, roots: () => [], clock, logger });
   return Object.assign(files, { [Symbol.dispose]: () => files.close() });
 }
 
 const log = new RecordingLog();
 
-function refusal(names: Partial<TlsFileNames>): string {
+function tryOpen(names: Partial<TlsFileNames>): string {
   try {
-    open(names).close();
+    openTlsFiles(names).close();
     return 'accepted';
   } catch (error) {
     return error instanceof TlsFilesError ? `${error.code} ${error.message}` : String(error);
@@ -60,38 +63,38 @@ function refusal(names: Partial<TlsFileNames>): string {
 
 describe.runIf(opensslFound)('TlsFiles', () => {
   // The `it.each` tables below are evaluated even when the suite is skipped.
-  const nothing = { cert: file('nothing', ''), key: file('nothing', '') };
-  const ca = opensslFound ? makeAuthority(folder) : { ...nothing, issue: () => nothing };
+  const placeholder = { cert: writeFixture('nothing', ''), key: writeFixture('nothing', '') };
+  const ca = opensslFound ? makeAuthority(dir) : { ...placeholder, issue: () => placeholder };
   const pair = ca.issue('one');
-  const other = ca.issue('two');
-  const broken = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
+  const otherPair = ca.issue('two');
+  const corruptCert = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
 
   it.each([
     [
       'a missing file',
-      { caFiles: [join(folder, 'none')] },
-      `open ${join(folder, 'none')}: no such file or directory`,
+      { caFiles: [join(dir, 'none')] },
+      `open ${join(dir, 'none')}: no such file or directory`,
     ],
     [
       'an oversized file',
-      { caFiles: [file('large', read(ca.cert).padEnd(16 * 2 ** 20 + 1))] },
-      `open ${join(folder, 'large')}: larger than the limit of 16 MiB`,
+      { caFiles: [writeFixture('large', read(ca.cert).padEnd(16 * 2 ** 20 + 1))] },
+      `open ${join(dir, 'large')}: larger than the limit of 16 MiB`,
     ],
-    ['a directory', { caFiles: [folder] }, `open ${folder}: EISDIR`],
+    ['a directory', { caFiles: [dir] }, `open ${dir}: EISDIR`],
     [
       'an empty file',
-      { caFiles: [file('empty', '')] },
-      `${join(folder, 'empty')}: no PEM certificate found`,
+      { caFiles: [writeFixture('empty', '')] },
+      `${join(dir, 'empty')}: no PEM certificate found`,
     ],
     ['a key instead of a CA', { caFiles: [ca.key] }, `${ca.key}: no PEM certificate found`],
     [
       'a corrupt certificate',
-      { caFiles: [file('broken', broken)] },
-      `cannot use the certificates in ${join(folder, 'broken')}`,
+      { caFiles: [writeFixture('broken', corruptCert)] },
+      `cannot use the certificates in ${join(dir, 'broken')}`,
     ],
     [
       'a certificate and key from different pairs',
-      { certFile: pair.cert, keyFile: other.key },
+      { certFile: pair.cert, keyFile: otherPair.key },
       'key values mismatch',
     ],
     [
@@ -101,24 +104,24 @@ describe.runIf(opensslFound)('TlsFiles', () => {
     ],
     [
       'a chain in the wrong order',
-      { certFile: file('order', read(ca.cert) + read(pair.cert)), keyFile: pair.key },
+      { certFile: writeFixture('order', read(ca.cert) + read(pair.cert)), keyFile: pair.key },
       'the certificate for this key is not the first one in its file. Move it to the top',
     ],
     [
       'an encrypted key',
-      { certFile: pair.cert, keyFile: converted(pair.key, 'encrypted', ['-aes128']) },
+      { certFile: pair.cert, keyFile: convertKey(pair.key, 'encrypted', ['-aes128']) },
       'the key is encrypted. Remove its password with: openssl pkey -in OLD -out NEW',
     ],
     [
       'a DER key',
-      { certFile: pair.cert, keyFile: converted(pair.key, 'der', ['-outform', 'der']) },
+      { certFile: pair.cert, keyFile: convertKey(pair.key, 'der', ['-outform', 'der']) },
       'no PEM private key found',
     ],
-  ] as const)('rejects %s with E_TLS_FILES', (_what, names, message) => {
-    const said = refusal(names);
+  ] as const)('rejects %s with E_TLS_FILES', (_label, names, message) => {
+    const outcome = tryOpen(names);
 
-    expect(said).toMatch(/^E_TLS_FILES /);
-    expect(said).toContain(message);
+    expect(outcome).toMatch(/^E_TLS_FILES /);
+    expect(outcome).toContain(message);
   });
 
   it.each([
@@ -126,19 +129,20 @@ describe.runIf(opensslFound)('TlsFiles', () => {
     ['in UTF-16', (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
     ['with Windows line endings', (text: string) => text.replaceAll('\n', '\r\n')],
     ['with classic Mac line endings', (text: string) => text.replaceAll('\n', '\r')],
-  ])('accepts files saved %s', (what, save) => {
-    const saved = (from: string, as: string): string => file(`${what} ${as}`, save(read(from)));
-    const [certFile, keyFile] = [saved(pair.cert, 'cert'), saved(pair.key, 'key')];
+  ])('accepts files saved %s', (label, encode) => {
+    const saveCopy = (source: string, suffix: string): string =>
+      writeFixture(`${label} ${suffix}`, encode(read(source)));
+    const [certFile, keyFile] = [saveCopy(pair.cert, 'cert'), saveCopy(pair.key, 'key')];
 
-    const said = refusal({ certFile, keyFile, caFiles: [saved(ca.cert, 'ca')] });
+    const outcome = tryOpen({ certFile, keyFile, caFiles: [saveCopy(ca.cert, 'ca')] });
 
-    expect(said).toBe('accepted');
+    expect(outcome).toBe('accepted');
   });
 
   it('serves with a SHA-1 certificate, and logs a warning', async () => {
     const { cert, key } = ca.issue('old', { digest: 'sha1' });
     const before = log.lines.length;
-    using files = open({ certFile: cert, keyFile: key, caFiles: [ca.cert] });
+    using files = openTlsFiles({ certFile: cert, keyFile: key, caFiles: [ca.cert] });
     const server = createServer(files.serverOptions(), (socket) => socket.end('served'));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -156,43 +160,43 @@ describe.runIf(opensslFound)('TlsFiles', () => {
   });
 
   it('neither lowers the security level nor warns for a root CA signed with SHA-1', () => {
-    const old = makeAuthority(folder, 'old-ca', 'sha1');
+    const sha1Ca = makeAuthority(dir, 'old-ca', 'sha1');
     const before = log.lines.length;
 
-    open({ caFiles: [old.cert] }).close();
+    openTlsFiles({ caFiles: [sha1Ca.cert] }).close();
 
-    expect(leniency([read(old.cert), broken])).toEqual({});
+    expect(leniency([read(sha1Ca.cert), corruptCert])).toEqual({});
     expect(log.lines.slice(before)).toEqual([]);
   });
 
   it('does not lower the security level for an MD5 certificate', () => {
-    const make = (words: string): void => {
-      const all = ['req', '-x509', ...words.split(' ')];
-      execFileSync('openssl', all, { cwd: folder, stdio: 'ignore' });
+    const createCert = (argLine: string): void => {
+      const args = ['req', '-x509', ...argLine.split(' ')];
+      execFileSync('openssl', args, { cwd: dir, stdio: 'ignore' });
     };
-    make('-newkey rsa:2048 -nodes -subj /CN=root -keyout rsa.key -out rsa.crt');
-    make('-md5 -subj /CN=leaf -key rsa.key -CA rsa.crt -CAkey rsa.key -out md5.crt');
+    createCert('-newkey rsa:2048 -nodes -subj /CN=root -keyout rsa.key -out rsa.crt');
+    createCert('-md5 -subj /CN=leaf -key rsa.key -CA rsa.crt -CAkey rsa.key -out md5.crt');
 
-    expect(leniency([read(join(folder, 'md5.crt'))])).toEqual({});
+    expect(leniency([read(join(dir, 'md5.crt'))])).toEqual({});
   });
 
   it('warns about an expired certificate', () => {
     const clock = new ManualClock({ wallTime: Date.now() + 3 * 24 * 3_600_000 });
-    open({ certFile: pair.cert, keyFile: pair.key }, clock).close();
+    openTlsFiles({ certFile: pair.cert, keyFile: pair.key }, clock).close();
 
     expect(log.lines.at(-1)?.message).toBe('the certificate has expired; clients will reject it');
   });
 
   it('reloads a file at the next check after it is replaced by a rename, and not otherwise', async () => {
     const clock = new ManualClock();
-    const served = file('served.crt', 'x');
-    renameSync(ca.issue('first').cert, served);
-    using files = open({ caFiles: [served] }, clock);
+    const caFile = writeFixture('served.crt', 'x');
+    renameSync(ca.issue('first').cert, caFile);
+    using files = openTlsFiles({ caFiles: [caFile] }, clock);
     const before = files.dialContext();
     await clock.advance(tlsReloadMs);
     const unchanged = files.dialContext();
 
-    renameSync(ca.issue('second').cert, served);
+    renameSync(ca.issue('second').cert, caFile);
     await clock.advance(tlsReloadMs);
 
     expect(unchanged).toBe(before);
@@ -201,12 +205,12 @@ describe.runIf(opensslFound)('TlsFiles', () => {
   });
 
   it('accepts a key that other users can read, with a warning', () => {
-    const keyFile = file('open.key', readFileSync(pair.key, 'utf8'));
+    const keyFile = writeFixture('open.key', readFileSync(pair.key, 'utf8'));
     const before = log.lines.length;
     chmodSync(keyFile, 0o640);
-    open({ certFile: pair.cert, keyFile }).close();
+    openTlsFiles({ certFile: pair.cert, keyFile }).close();
     chmodSync(keyFile, 0o600);
-    open({ certFile: pair.cert, keyFile }).close();
+    openTlsFiles({ certFile: pair.cert, keyFile }).close();
 
     expect(log.lines.slice(before)).toEqual([
       {
@@ -221,19 +225,19 @@ describe.runIf(opensslFound)('TlsFiles', () => {
     ['is deleted', () => undefined],
     // The symlink loop makes even `stat` fail, with ELOOP.
     ['becomes unreadable', (path: string) => symlinkSync(path, path)],
-  ])('logs one error and keeps the old contents when a file %s', async (what, spoil) => {
+  ])('logs one error and keeps the old contents when a file %s', async (label, afterRemove) => {
     const clock = new ManualClock();
-    const served = ca.issue(what).cert;
-    using files = open({ caFiles: [served] }, clock);
+    const caFile = ca.issue(label).cert;
+    using files = openTlsFiles({ caFiles: [caFile] }, clock);
     const before = files.dialContext();
-    const lines = log.lines.length;
+    const lineCount = log.lines.length;
 
-    rmSync(served);
-    spoil(served);
+    rmSync(caFile);
+    afterRemove(caFile);
     await clock.advance(3 * tlsReloadMs);
 
     expect(files.dialContext()).toBe(before);
-    expect(log.lines.slice(lines).map(({ level, message }) => [level, message])).toEqual([
+    expect(log.lines.slice(lineCount).map(({ level, message }) => [level, message])).toEqual([
       ['error', 'the changed certificate files cannot be used; keeping the previous certificates'],
     ]);
   });

@@ -9,10 +9,10 @@ describe('backoff', () => {
   it('doubles up to the maximum, and starts over after a reset', () => {
     const delays = backoff({ firstMs: 10, maxMs: 50 });
 
-    const grown = [delays.next(), delays.next(), delays.next(), delays.next(), delays.next()];
+    const sequence = [delays.next(), delays.next(), delays.next(), delays.next(), delays.next()];
     delays.reset();
 
-    expect(grown).toEqual([10, 20, 40, 50, 50]);
+    expect(sequence).toEqual([10, 20, 40, 50, 50]);
     expect(delays.next()).toBe(10);
   });
 
@@ -28,20 +28,20 @@ describe('backoff', () => {
   it('varies each delay by up to the jitter fraction', () => {
     const delays = backoff({ firstMs: 100, maxMs: 100, jitter: 0.2, prng: seededPrng(7) });
 
-    const drawn = Array.from({ length: 500 }, () => delays.next());
+    const samples = Array.from({ length: 500 }, () => delays.next());
 
-    expect(Math.min(...drawn)).toBeGreaterThanOrEqual(80);
-    expect(Math.max(...drawn)).toBeLessThanOrEqual(120);
-    expect(Math.max(...drawn) - Math.min(...drawn)).toBeGreaterThan(35);
+    expect(Math.min(...samples)).toBeGreaterThanOrEqual(80);
+    expect(Math.max(...samples)).toBeLessThanOrEqual(120);
+    expect(Math.max(...samples) - Math.min(...samples)).toBeGreaterThan(35);
   });
 });
 
 describe('poll', () => {
   it('returns the first result that is not undefined, even if it is falsy', async () => {
     const clock = new ManualClock();
-    let asked = 0;
+    let attempts = 0;
 
-    const result = poll(() => ((asked += 1) < 3 ? undefined : false), {
+    const result = poll(() => ((attempts += 1) < 3 ? undefined : false), {
       clock,
       what: 'the third attempt',
       timeoutMs: 1_000,
@@ -49,19 +49,19 @@ describe('poll', () => {
     await clock.advance(100);
 
     expect(await result).toBe(false);
-    expect(asked).toBe(3);
+    expect(attempts).toBe(3);
   });
 
   it('names the condition and the timeout when it times out', async () => {
     const clock = new ManualClock();
-    const failed = poll(() => undefined, { clock, what: 'a leader', timeoutMs: 250 }).catch(
+    const outcome = poll(() => undefined, { clock, what: 'a leader', timeoutMs: 250 }).catch(
       (error: unknown) => error,
     );
 
     await clock.advance(250);
 
-    expect(await failed).toBeInstanceOf(PollTimeoutError);
-    expect(await failed).toMatchObject({
+    expect(await outcome).toBeInstanceOf(PollTimeoutError);
+    expect(await outcome).toMatchObject({
       code: 'E_TIMEOUT',
       message: 'a leader: timed out after 250 ms',
     });
@@ -98,23 +98,23 @@ describe('poll', () => {
   it('rethrows an error from an attempt, and leaves no timer or listener behind', async () => {
     const clock = new ManualClock();
     const signal = new CountingSignal();
-    const broken = new Error('broken');
+    const attemptError = new Error('broken');
 
-    const failed = poll(
+    const outcome = poll(
       () => {
-        throw broken;
+        throw attemptError;
       },
       { clock, what: 'x', timeoutMs: 10_000, signal: signal.signal },
     );
 
-    await expect(failed).rejects.toBe(broken);
+    await expect(outcome).rejects.toBe(attemptError);
     expect([clock.pendingTimers, signal.listeners]).toEqual([0, 0]);
   });
 
   it('increases the wait between attempts up to intervalMaxMs', async () => {
     const clock = new ManualClock();
     const times: number[] = [];
-    const failed = poll(() => void times.push(clock.now()), {
+    const outcome = poll(() => void times.push(clock.now()), {
       clock,
       what: 'x',
       timeoutMs: 100,
@@ -123,7 +123,7 @@ describe('poll', () => {
     }).catch(() => undefined);
 
     await clock.advance(100);
-    await failed;
+    await outcome;
 
     expect(times).toEqual([0, 10, 30, 60, 90]);
   });
