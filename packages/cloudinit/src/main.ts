@@ -3,26 +3,26 @@ import { fstatSync, writeSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runCloudinit } from './program/run.js';
 
-const written: Promise<unknown>[] = [];
+const pendingWrites: Promise<unknown>[] = [];
 /**
  * Writes directly to the file descriptor, because loading Node's streams takes longer than
  * validating most files. The stream is only used for data that cannot be written synchronously.
  */
-const writeTo =
-  (stream: 'stdout' | 'stderr', file: number) =>
+const createWriter =
+  (stream: 'stdout' | 'stderr', fd: number) =>
   (text: string): void => {
-    let rest = Buffer.from(text);
+    let remaining = Buffer.from(text);
     try {
-      while (rest.length > 0) rest = rest.subarray(writeSync(file, rest));
+      while (remaining.length > 0) remaining = remaining.subarray(writeSync(fd, remaining));
     } catch {
-      written.push(new Promise((resolve) => process[stream].write(rest, resolve)));
+      pendingWrites.push(new Promise((resolve) => process[stream].write(remaining, resolve)));
     }
   };
 
 // No top-level await here: V8's code cache for the bundle holds a script, not an ES module.
 void runCloudinit(process.argv.slice(2), {
-  stdout: writeTo('stdout', 1),
-  stderr: writeTo('stderr', 2),
+  stdout: createWriter('stdout', 1),
+  stderr: createWriter('stderr', 2),
   /** Checks the file type first, because reading `process.stderr.isTTY` makes Node load all of its streams. */
   get isTerminal() {
     return fstatSync(2).isCharacterDevice() && process.stderr.isTTY;
@@ -37,7 +37,7 @@ void runCloudinit(process.argv.slice(2), {
     setFlagsFromString('--semi-space-growth-factor=1');
   },
 }).then(async (code) => {
-  await Promise.all(written);
+  await Promise.all(pendingWrites);
   // Exit explicitly. A normal exit would wait for V8 to finish its pending optimization jobs.
   process.exit(code);
 });

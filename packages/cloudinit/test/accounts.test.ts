@@ -12,44 +12,44 @@ async function apply(root: string, body: string, sshKeyName?: string): Promise<r
   return (await applyPlan(planBody(body), target)).lines;
 }
 
-function lineOf(root: string, path: string, name: string): string | undefined {
+function findEntry(root: string, path: string, name: string): string | undefined {
   const lines = textOf(root, path).split('\n');
   return lines.find((line) => line.startsWith(`${name}:`));
 }
 
 describe('creating a user', () => {
   it('adds the user to passwd, shadow and group, with a user group and a home directory', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
     const lines = await apply(
-      folder.path,
+      dir.path,
       'users: [{name: bob, passwd: $6$x, gecos: Bob B, groups: [sudo, docker], shell: /bin/sh}]\n',
     );
 
     expect(lines).toContain("Creating user 'bob'");
-    expect(lineOf(folder.path, 'etc/passwd', 'bob')).toBe(
+    expect(findEntry(dir.path, 'etc/passwd', 'bob')).toBe(
       'bob:x:1000:1000:Bob B:/home/bob:/bin/sh',
     );
-    expect(lineOf(folder.path, 'etc/shadow', 'bob')).toBe('bob:$6$x:15887:0:99999:7:::');
-    expect(lineOf(folder.path, 'etc/group', 'bob')).toBe('bob:x:1000:');
-    expect(lineOf(folder.path, 'etc/group', 'sudo')).toBe('sudo:x:150:core,bob');
-    expect(lineOf(folder.path, 'etc/group', 'docker')).toBe('docker:x:233:core,bob');
-    expect(lineOf(folder.path, 'etc/passwd', 'core')).toBe('core:x:500:500::/home/core:/bin/bash');
-    expect(lstatSync(join(folder.path, 'home/bob')).isDirectory()).toBe(true);
-    expect(lstatSync(join(folder.path, 'etc/shadow')).mode & 0o777).toBe(0o600);
+    expect(findEntry(dir.path, 'etc/shadow', 'bob')).toBe('bob:$6$x:15887:0:99999:7:::');
+    expect(findEntry(dir.path, 'etc/group', 'bob')).toBe('bob:x:1000:');
+    expect(findEntry(dir.path, 'etc/group', 'sudo')).toBe('sudo:x:150:core,bob');
+    expect(findEntry(dir.path, 'etc/group', 'docker')).toBe('docker:x:233:core,bob');
+    expect(findEntry(dir.path, 'etc/passwd', 'core')).toBe('core:x:500:500::/home/core:/bin/bash');
+    expect(lstatSync(join(dir.path, 'home/bob')).isDirectory()).toBe(true);
+    expect(lstatSync(join(dir.path, 'etc/shadow')).mode & 0o777).toBe(0o600);
   });
 
   it('creates a system user with a primary group and no home directory', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
     await apply(
-      folder.path,
+      dir.path,
       'users: [{name: d, system: yes, no-create-home: on, primary-group: wheel, homedir: /var/../d}]\n',
     );
 
-    expect(lineOf(folder.path, 'etc/passwd', 'd')).toBe('d:x:100:10::/d:/bin/bash');
-    expect(lineOf(folder.path, 'etc/shadow', 'd')).toMatch(/^d:\*:/);
-    expect(() => lstatSync(join(folder.path, 'd'))).toThrow(/ENOENT/);
+    expect(findEntry(dir.path, 'etc/passwd', 'd')).toBe('d:x:100:10::/d:/bin/bash');
+    expect(findEntry(dir.path, 'etc/shadow', 'd')).toMatch(/^d:\*:/);
+    expect(() => lstatSync(join(dir.path, 'd'))).toThrow(/ENOENT/);
   });
 
   it.each([
@@ -65,9 +65,9 @@ describe('creating a user', () => {
       'line 2: Failed creating user \'b\': invalid passwd: it contains ":" or a line break',
     ],
   ])('rejects the user %s', async (user, message) => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
-    await expect(apply(folder.path, `users: [${user}]\n`)).rejects.toMatchObject({
+    await expect(apply(dir.path, `users: [${user}]\n`)).rejects.toMatchObject({
       code: 'E_APPLY',
       message,
     });
@@ -76,36 +76,36 @@ describe('creating a user', () => {
 
 describe('updating an existing user', () => {
   it('sets the password and SSH keys, and ignores the other fields', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
     const lines = await apply(
-      folder.path,
+      dir.path,
       'users: [{name: core, passwd: HASH, shell: /bin/no, ssh-authorized-keys: [k1, " k2 "]}]\n',
     );
 
     expect(lines).toContain("User 'core' exists, ignoring creation-time fields");
-    expect(lineOf(folder.path, 'etc/shadow', 'core')).toMatch(/^core:HASH:/);
-    expect(textOf(folder.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
+    expect(findEntry(dir.path, 'etc/shadow', 'core')).toMatch(/^core:HASH:/);
+    expect(textOf(dir.path, 'home/core/.ssh/authorized_keys')).toBe('k1\nk2\n');
   });
 });
 
 describe('SSH keys', () => {
   it('replaces the named key set, and writes all key sets to authorized_keys', async () => {
-    using folder = temporaryFolder();
-    const keys = 'home/core/.ssh/authorized_keys';
-    put(folder.path, `${keys}.d/admin`, 'a1\n');
+    using dir = temporaryFolder();
+    const keysPath = 'home/core/.ssh/authorized_keys';
+    put(dir.path, `${keysPath}.d/admin`, 'a1\n');
 
-    await apply(folder.path, 'ssh_authorized_keys: [b1]\n', 'mine');
-    await apply(folder.path, 'ssh_authorized_keys: [b2]\n', 'mine');
+    await apply(dir.path, 'ssh_authorized_keys: [b1]\n', 'mine');
+    await apply(dir.path, 'ssh_authorized_keys: [b2]\n', 'mine');
 
-    expect(textOf(folder.path, keys)).toBe('a1\nb2\n');
-    expect(lstatSync(join(folder.path, keys)).mode & 0o777).toBe(0o600);
+    expect(textOf(dir.path, keysPath)).toBe('a1\nb2\n');
+    expect(lstatSync(join(dir.path, keysPath)).mode & 0o777).toBe(0o600);
   });
 
   it('rejects a key set name that is not a file name', () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
-    expect(() => rootTarget({ root: folder.path, sshKeyName: '../x' })).toThrow(
+    expect(() => rootTarget({ root: dir.path, sshKeyName: '../x' })).toThrow(
       expect.objectContaining({ code: 'E_APPLY' }),
     );
   });
@@ -119,7 +119,7 @@ describe('SSH keys', () => {
     ['ssh-rsa 121313dqx1e123e12… user@my_mac', '"121313dqx1e123e12…" is not base64'],
     ['hello', '"hello" is not a key type'],
     ['ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIDx0', 'the key data does not match the key type'],
-  ])('validates the key %s (problem: %s)', (key, why) => {
-    expect(whyNoKey(key)).toBe(why);
+  ])('validates the key %s (problem: %s)', (key, reason) => {
+    expect(whyNoKey(key)).toBe(reason);
   });
 });

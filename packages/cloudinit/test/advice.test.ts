@@ -5,7 +5,7 @@ import { planCloudConfig } from '../src/apply/plan.js';
 import { readBody } from './support/cloud-config.js';
 
 /** Unit content, quoted for use in flow-style YAML. */
-const unit = JSON.stringify('[Service]\nExecStart=/bin/a\n');
+const unitContent = JSON.stringify('[Service]\nExecStart=/bin/a\n');
 
 describe('hints for validator findings', () => {
   it.each([
@@ -52,15 +52,17 @@ describe('hints for validator findings', () => {
       'users:\n  - name: a\n    coreos-ssh-import-github: b\n',
       '4:5 put the keys in ssh-authorized-keys',
     ],
-  ])('gives a hint for %j', (body, words) => {
+  ])('gives a hint for %j', (body, expected) => {
     const { findings } = readBody(body);
 
-    expect(findings.map(({ line, column, hint }) => `${line}:${column} ${hint}`)).toEqual([words]);
+    expect(findings.map(({ line, column, hint }) => `${line}:${column} ${hint}`)).toEqual([
+      expected,
+    ]);
   });
 });
 
 describe('valid configs', () => {
-  const etcd2 = 'coreos:\n  units: [{name: etcd2.service, enable: true}]\n  etcd2:\n';
+  const etcd2Prefix = 'coreos:\n  units: [{name: etcd2.service, enable: true}]\n  etcd2:\n';
 
   it.each([
     [
@@ -69,13 +71,13 @@ describe('valid configs', () => {
     ],
     [
       'address variables',
-      `${etcd2}    discovery: http://$private_ipv4/a\n    name: a-$public_ipv6\n`,
+      `${etcd2Prefix}    discovery: http://$private_ipv4/a\n    name: a-$public_ipv6\n`,
     ],
     ['free-form file content', 'write_files: [{path: /a, content: "$HOME “x” \\\\"}]\n'],
     ['password hashes', 'users: [{name: a, passwd: $y$j9T$F5Jx5fExrKuPp53xLKQ..1}]\n'],
     [
       'a unit that is split across two entries',
-      `coreos: {units: [{name: a.service, content: ${unit}}, {name: a.service, command: start}]}\n`,
+      `coreos: {units: [{name: a.service, content: ${unitContent}}, {name: a.service, command: start}]}\n`,
     ],
     ['an empty config', ''],
   ])('does not warn about %s', (_, body) => {
@@ -101,8 +103,8 @@ describe('items that the plan skips', () => {
     const onFailure = (failure: unknown): void => void failures.push(failure);
     const steps = planCloudConfig(config, {}, { onFailure });
 
-    const leftOut = [...failures, ...steps.filter(({ kind }) => kind === 'problem')];
-    const told = [...findings, ...advice].filter(({ line }) => line === 2);
-    expect([leftOut.length, told.length]).toEqual([1, 1]);
+    const skipped = [...failures, ...steps.filter(({ kind }) => kind === 'problem')];
+    const reported = [...findings, ...advice].filter(({ line }) => line === 2);
+    expect([skipped.length, reported.length]).toEqual([1, 1]);
   });
 });

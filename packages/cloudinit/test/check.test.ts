@@ -11,7 +11,9 @@ describe('checkUserData', () => {
     const { kind, isValid, findings } = checkUserData(text);
 
     expect([kind, isValid]).toEqual(['cloud-config', false]);
-    expect(findings.map((one) => [one.line, one.column, one.endColumn, one.rule])).toEqual([
+    expect(
+      findings.map((finding) => [finding.line, finding.column, finding.endColumn, finding.rule]),
+    ).toEqual([
       [2, 11, 16, 'unknown-variable'],
       [4, 3, 14, 'unknown-key'],
       [5, 18, 21, 'unit-name'],
@@ -26,8 +28,8 @@ describe('checkUserData', () => {
     ['script', false, '#!/bin/sh\n'],
     ['ignition', false, '{"ignition": {"version": "2.0.0"}}'],
     ['empty', false, ''],
-  ])('returns kind %s, isValid %s and exactly one finding for %j', (kind, isValid, given) => {
-    const check = checkUserData(given);
+  ])('returns kind %s, isValid %s and exactly one finding for %j', (kind, isValid, input) => {
+    const check = checkUserData(input);
 
     expect([check.kind, check.isValid]).toEqual([kind, isValid]);
     expect(check.findings).toHaveLength(1);
@@ -68,7 +70,7 @@ describe('checkReport', () => {
 });
 
 describe('validation with the rules of release 1.14', () => {
-  const old = `#cloud-config
+  const legacyConfig = `#cloud-config
 coreos:
   update: {reboot-strategy: best-effort}
   fleet: {verbosity: 1}
@@ -76,8 +78,8 @@ coreos:
 `;
 
   it('rejects the best-effort strategy, and reports fleet as deprecated', () => {
-    expect(checkUserData(old).findings).toEqual([]);
-    expect(checkUserData(old, { rules: '1.14' })).toMatchObject({
+    expect(checkUserData(legacyConfig).findings).toEqual([]);
+    expect(checkUserData(legacyConfig, { rules: '1.14' })).toMatchObject({
       isValid: false,
       findings: [
         {

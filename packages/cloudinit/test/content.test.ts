@@ -2,8 +2,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { decodeContent } from '../src/read/content.js';
 
-const packed = gzipSync('hello\n');
-const packedText = packed.toString('base64');
+const gzipped = gzipSync('hello\n');
+const gzippedBase64 = gzipped.toString('base64');
 
 describe('decodeContent', () => {
   it.each(['base64', 'b64'])('decodes %s, ignoring line breaks', (encoding) => {
@@ -16,7 +16,7 @@ describe('decodeContent', () => {
   it.each(['gz+base64', 'gzip+base64', 'gz+b64', 'gzip+b64'])(
     'decodes and decompresses %s',
     (encoding) => {
-      expect(decodeContent(Buffer.from(packedText), encoding)).toEqual({
+      expect(decodeContent(Buffer.from(gzippedBase64), encoding)).toEqual({
         ok: true,
         bytes: Buffer.from('hello\n'),
       });
@@ -24,17 +24,17 @@ describe('decodeContent', () => {
   );
 
   it.each(['gz', 'gzip'])('decompresses %s from raw bytes', (encoding) => {
-    expect(decodeContent(packed, encoding)).toEqual({ ok: true, bytes: Buffer.from('hello\n') });
+    expect(decodeContent(gzipped, encoding)).toEqual({ ok: true, bytes: Buffer.from('hello\n') });
   });
 
   it('returns the partial content of a truncated gzip stream', () => {
-    const long = Buffer.from('abcdefgh'.repeat(10_000));
-    const cut = gzipSync(long, { level: 0 }).subarray(0, 70_000);
+    const content = Buffer.from('abcdefgh'.repeat(10_000));
+    const truncated = gzipSync(content, { level: 0 }).subarray(0, 70_000);
 
-    const result = decodeContent(cut, 'gzip');
+    const result = decodeContent(truncated, 'gzip');
 
     expect(result.ok && result.bytes.length > 60_000).toBe(true);
-    expect(result.ok && long.subarray(0, result.bytes.length).equals(result.bytes)).toBe(true);
+    expect(result.ok && content.subarray(0, result.bytes.length).equals(result.bytes)).toBe(true);
   });
 
   it.each([

@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest';
 import { readBody } from './support/cloud-config.js';
 
-const started = '  units: [{name: etcd2.service, command: start}]\n';
+const startEtcd2Unit = '  units: [{name: etcd2.service, command: start}]\n';
 
-function withValue(value: string): ReturnType<typeof readBody> {
-  return readBody(`coreos:\n  etcd2:\n    name: a\n    discovery: ${value}\n${started}`);
+function parseWithDiscovery(value: string): ReturnType<typeof readBody> {
+  return readBody(`coreos:\n  etcd2:\n    name: a\n    discovery: ${value}\n${startEtcd2Unit}`);
 }
 
 describe('discovery URLs', () => {
@@ -19,7 +19,7 @@ describe('discovery URLs', () => {
     'http://[fe80::1]:2379/v2/keys/abc%20d',
     'http://user:pass@host:2379/abc',
   ])('accepts %s', (url) => {
-    const { config, advice } = withValue(url);
+    const { config, advice } = parseWithDiscovery(url);
 
     expect(config.discovery).toEqual({ kind: 'url', url });
     expect(advice).toEqual([]);
@@ -47,7 +47,7 @@ describe('discovery URLs', () => {
     ],
     ['discovery.etcd.io/abc', 'discovery.etcd.io/abc is not a URL'],
   ])('reports %s as not filled in', (value, problem) => {
-    const { config, advice } = withValue(value);
+    const { config, advice } = parseWithDiscovery(value);
 
     expect(config.discovery).toMatchObject({ kind: 'unfilled', problem, line: 5, column: 16 });
     expect(advice).toMatchObject([{ rule: 'unfilled-discovery', line: 5, message: problem }]);
@@ -85,7 +85,7 @@ describe('other discovery settings', () => {
   });
 
   it('warns that etcd2 cannot find its cluster', () => {
-    expect(readBody(`coreos:\n  etcd2:\n    name: a\n${started}`).advice).toMatchObject([
+    expect(readBody(`coreos:\n  etcd2:\n    name: a\n${startEtcd2Unit}`).advice).toMatchObject([
       {
         line: 3,
         column: 3,

@@ -5,7 +5,7 @@ import { renderPretty } from '../src/check/findings.js';
 import { planCloudConfig } from '../src/apply/plan.js';
 import { planBody, readBody } from './support/cloud-config.js';
 
-function converted(settings: Readonly<Record<string, string>>): Record<string, string> {
+function translate(settings: Readonly<Record<string, string>>): Record<string, string> {
   const etcd = Object.entries(settings).map(([variable, value]) => ({ variable, value }));
   return Object.fromEntries(etcd2FromEtcd(etcd).map(({ variable, value }) => [variable, value]));
 }
@@ -22,7 +22,7 @@ const body = `coreos:
 
 describe('etcd2FromEtcd', () => {
   it('converts addresses to URLs, and listens on all interfaces', () => {
-    expect(converted({ ETCD_ADDR: '10.0.0.1:4001', ETCD_PEER_ADDR: '10.0.0.1:7001' })).toEqual({
+    expect(translate({ ETCD_ADDR: '10.0.0.1:4001', ETCD_PEER_ADDR: '10.0.0.1:7001' })).toEqual({
       ETCD_ADVERTISE_CLIENT_URLS: 'http://10.0.0.1:4001',
       ETCD_INITIAL_ADVERTISE_PEER_URLS: 'http://10.0.0.1:7001',
       ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:4001',
@@ -32,7 +32,7 @@ describe('etcd2FromEtcd', () => {
 
   it('uses the port of addr if bind-addr has none, and https if there is a certificate', () => {
     expect(
-      converted({
+      translate({
         ETCD_ADDR: '10.0.0.1:5001',
         ETCD_BIND_ADDR: '10.0.0.2',
         ETCD_CERT_FILE: '/c.pem',
@@ -49,7 +49,7 @@ describe('etcd2FromEtcd', () => {
 
   it('renames settings, drops obsolete ones, and lets etcd2 options take precedence', () => {
     expect(
-      converted({
+      translate({
         ETCD_ADDR: 'a:1',
         ETCD_LISTEN_CLIENT_URLS: 'http://b:2',
         ETCD_PEERS: 'c:7001',
@@ -100,9 +100,12 @@ describe('a config for etcd 0.4', () => {
   });
 
   it('is not translated if there is also an etcd2 section', () => {
-    const both = body.replace('  units:', '  etcd2: {name: a, discovery: http://a/b}\n  units:');
+    const bodyWithBothSections = body.replace(
+      '  units:',
+      '  etcd2: {name: a, discovery: http://a/b}\n  units:',
+    );
 
-    const { config, advice } = readBody(both);
+    const { config, advice } = readBody(bodyWithBothSections);
 
     expect(config.etcd2.map(({ variable }) => variable)).toEqual(['ETCD_DISCOVERY', 'ETCD_NAME']);
     expect(advice).toMatchObject([

@@ -11,48 +11,48 @@ import { rootTarget } from '../src/apply/root-target.js';
 import { substitute } from '../src/read/substitute.js';
 import { put, temporaryFolder, treeText } from './support/temporary.js';
 
-const examples = join(import.meta.dirname, '../../../examples/article');
-const goldens = join(import.meta.dirname, 'golden');
+const examplesDir = join(import.meta.dirname, '../../../examples/article');
+const goldenDir = join(import.meta.dirname, 'golden');
 const addresses = { privateIpv4: '10.9.8.7', publicIpv4: '203.0.113.5' };
 
-function stepsOf(name: string): Step[] {
-  const text = readFileSync(join(examples, `${name}.yaml`), 'utf8');
+function planExample(name: string): Step[] {
+  const text = readFileSync(join(examplesDir, `${name}.yaml`), 'utf8');
   const data = parseUserData(substitute(text, addresses));
   expect(data.findings).toEqual([]);
   if (data.kind !== 'cloud-config') throw new Error(`${name} is ${data.kind}`);
   return planCloudConfig(data.config, addresses);
 }
 
-function stepText(step: Step): string {
+function formatStep(step: Step): string {
   const { kind, ...rest } = step;
-  const facts = Object.entries(rest).map(([key, value]: [string, unknown]) =>
+  const fields = Object.entries(rest).map(([key, value]: [string, unknown]) =>
     Buffer.isBuffer(value) ? `${key}=${value.length} bytes` : `${key}=${JSON.stringify(value)}`,
   );
-  return [kind, ...facts].join(' ');
+  return [kind, ...fields].join(' ');
 }
 
 function expectGolden(file: string, text: string): void {
-  const path = join(goldens, file);
+  const path = join(goldenDir, file);
   if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, text);
   expect(text).toBe(readFileSync(path, 'utf8'));
 }
 
 describe.each(['central', 'worker', 'core-01'])('examples/article/%s.yaml', (name) => {
   it('produces the expected plan', () => {
-    const steps = stepsOf(name);
+    const steps = planExample(name);
 
-    expectGolden(`${name}.plan.txt`, `${steps.map(stepText).join('\n')}\n`);
+    expectGolden(`${name}.plan.txt`, `${steps.map(formatStep).join('\n')}\n`);
   });
 
   it('writes the expected file tree under a root, and is idempotent', async () => {
-    using folder = temporaryFolder();
-    put(folder.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
+    using dir = temporaryFolder();
+    put(dir.path, 'usr/share/coreos/update.conf', 'GROUP=stable\n');
 
-    await applyPlan(stepsOf(name), rootTarget({ root: folder.path }));
-    const once = treeText(folder.path);
-    await applyPlan(stepsOf(name), rootTarget({ root: folder.path }));
+    await applyPlan(planExample(name), rootTarget({ root: dir.path }));
+    const firstTree = treeText(dir.path);
+    await applyPlan(planExample(name), rootTarget({ root: dir.path }));
 
-    expectGolden(`${name}.tree.txt`, once);
-    expect(treeText(folder.path)).toBe(once);
+    expectGolden(`${name}.tree.txt`, firstTree);
+    expect(treeText(dir.path)).toBe(firstTree);
   });
 });

@@ -21,14 +21,14 @@ const examples = ['central', 'worker', 'core-01'].map((name) =>
  * Parses and plans `text`. Asserts that each finding lies within the text, and that planning throws
  * nothing but a CloudinitError.
  */
-function survive(text: string): UserData {
+function expectHandled(text: string): UserData {
   const data = parseUserData(text);
-  const lines = textLines(text).length;
+  const lineCount = textLines(text).length;
   const advice = data.kind === 'cloud-config' ? data.advice : [];
   for (const { line, column, referenceLine, message } of [...data.findings, ...advice]) {
-    const place = `${line}:${column} ${message} in ${JSON.stringify(text)}`;
-    expect(line >= 1 && line <= lines && column >= 1, place).toBe(true);
-    expect(referenceLine >= 0 && referenceLine <= lines, place).toBe(true);
+    const context = `${line}:${column} ${message} in ${JSON.stringify(text)}`;
+    expect(line >= 1 && line <= lineCount && column >= 1, context).toBe(true);
+    expect(referenceLine >= 0 && referenceLine <= lineCount, context).toBe(true);
     expect(message).not.toBe('');
   }
   if (data.kind === 'error') expect(data.findings.length).toBeGreaterThan(0);
@@ -41,23 +41,23 @@ function survive(text: string): UserData {
   return data;
 }
 
-const blanks = ' '.repeat(200_000);
-const unit = (text: string): string =>
+const manySpaces = ' '.repeat(200_000);
+const configWithUnit = (text: string): string =>
   `write_files: [{path: /a}]\ncoreos: {units: [{name: a.service, content: ${JSON.stringify(`[Service]\n${text}`)}}]}`;
 
 describe('hostile user-data', () => {
   it('handles random bytes', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (bytes, header) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (bytes, hasHeader) => {
         const text = Buffer.from(bytes).toString('utf8');
-        survive(header ? `#cloud-config\n${text}` : text);
+        expectHandled(hasHeader ? `#cloud-config\n${text}` : text);
       }),
       { numRuns: 500 },
     );
   });
 
   it('handles random YAML tokens', () => {
-    const piece = fc.constantFrom(
+    const token = fc.constantFrom(
       ...'- : ? [ ] { } , # & * ! | > \' " % @ ` ~ << \n \t a b 1 0644 y no &a *a !!binary !!int --- ...'.split(
         ' ',
       ),
@@ -68,8 +68,8 @@ describe('hostile user-data', () => {
       'units:',
     );
     fc.assert(
-      fc.property(fc.array(piece, { maxLength: 40 }), (pieces) => {
-        survive(`#cloud-config\n${pieces.join('')}`);
+      fc.property(fc.array(token, { maxLength: 40 }), (tokens) => {
+        expectHandled(`#cloud-config\n${tokens.join('')}`);
       }),
       { numRuns: 2_000 },
     );
@@ -90,11 +90,11 @@ describe('hostile user-data', () => {
         fc.array(mutation, { minLength: 1, maxLength: 5 }),
         (example, mutations) => {
           let text = example;
-          for (const { at, cut, text: added } of mutations) {
-            const start = at % (text.length + 1);
-            text = text.slice(0, start) + added + text.slice(start + cut);
+          for (const { at: offset, cut: deleteCount, text: inserted } of mutations) {
+            const start = offset % (text.length + 1);
+            text = text.slice(0, start) + inserted + text.slice(start + deleteCount);
           }
-          survive(text);
+          expectHandled(text);
         },
       ),
       { numRuns: 1_000 },
@@ -124,10 +124,12 @@ describe('hostile user-data', () => {
       `a: [${'x,'.repeat(110_000)}]`,
       '2:199999 more than 100000 keys and values',
     ],
-  ])('reports the exceeded limit and its position for %s', (_, body, words) => {
-    const data = survive(`#cloud-config\n${body}`);
+  ])('reports the exceeded limit and its position for %s', (_, body, expected) => {
+    const data = expectHandled(`#cloud-config\n${body}`);
 
-    expect(data.findings.map((one) => `${one.line}:${one.column} ${one.message}`)).toEqual([words]);
+    expect(
+      data.findings.map((finding) => `${finding.line}:${finding.column} ${finding.message}`),
+    ).toEqual([expected]);
     expect(data).toMatchObject({ kind: 'error', findings: [{ rule: 'limit' }] });
   });
 
@@ -140,12 +142,18 @@ describe('hostile user-data', () => {
     ],
     [
       'a value with many spaces before its last letter',
-      `coreos: {update: {reboot-strategy: "a${blanks}b"}}`,
+      `coreos: {update: {reboot-strategy: "a${manySpaces}b"}}`,
     ],
-    ['a member URL with many spaces', `coreos: {etcd2: {initial-cluster: "a=http://b${blanks}c"}}`],
+    [
+      'a member URL with many spaces',
+      `coreos: {etcd2: {initial-cluster: "a=http://b${manySpaces}c"}}`,
+    ],
     ['many empty lines with CR line endings', `${'\r'.repeat(200_000)}hostname: a`],
-    ['a unit with many empty lines', unit(`${'\n'.repeat(200_000)}x=1`)],
-    ['a unit with many continuation lines', unit(`ExecStart=/a${'\\\n'.repeat(150_000)}`)],
+    ['a unit with many empty lines', configWithUnit(`${'\n'.repeat(200_000)}x=1`)],
+    [
+      'a unit with many continuation lines',
+      configWithUnit(`ExecStart=/a${'\\\n'.repeat(150_000)}`),
+    ],
     ['a long key', `${'x'.repeat(1_000)}: 1\n${'coreos'.repeat(150)}: 2`],
   ])('parses %s without hanging', (_name, body) => {
     const data = parseUserData(`#cloud-config\n${body}\n`);
@@ -156,10 +164,10 @@ describe('hostile user-data', () => {
   it.each([
     ['a long line of spaces', `a: |\n${' '.repeat(500_000)}`],
     ['a long line of tildes', '~'.repeat(500_000)],
-    ['a key with many spaces', `a: b\n a${blanks}x: c`],
+    ['a key with many spaces', `a: b\n a${manySpaces}x: c`],
   ])('handles %s without hanging', (_, text) => {
-    survive(`#cloud-config\n${text}`);
-    survive(text);
+    expectHandled(`#cloud-config\n${text}`);
+    expectHandled(text);
   });
 
   it('rejects a gzip bomb', () => {
@@ -174,19 +182,19 @@ describe('hostile user-data', () => {
   });
 
   it('decompresses files only until their shared size limit is reached', () => {
-    const packed = gzipSync(Buffer.alloc(40 * 1024 * 1024)).toString('base64');
-    const file = (name: string, content: string): string =>
+    const gzipped = gzipSync(Buffer.alloc(40 * 1024 * 1024)).toString('base64');
+    const fileEntry = (name: string, content: string): string =>
       `  - {path: /${name}, encoding: gzip+base64, content: ${content}}\n`;
-    const body = `write_files:\n${file('a', `&a ${packed}`)}${file('b', '*a')}`;
+    const body = `write_files:\n${fileEntry('a', `&a ${gzipped}`)}${fileEntry('b', '*a')}`;
     const failures: string[] = [];
     const onFailure = ({ message }: Error): unknown => failures.push(message);
 
     const { config, findings } = readBody(body);
     const steps = planCloudConfig(config, {}, { onFailure });
 
-    const why = 'the files unpack to more than 64 MiB';
-    expect(findings).toMatchObject([{ line: 4, hint: why }]);
+    const reason = 'the files unpack to more than 64 MiB';
+    expect(findings).toMatchObject([{ line: 4, hint: reason }]);
     expect(steps.filter(({ kind }) => kind === 'file')).toMatchObject([{ path: '/a' }]);
-    expect(failures).toEqual([`Unable to decode /b (${why})`]);
+    expect(failures).toEqual([`Unable to decode /b (${reason})`]);
   });
 });

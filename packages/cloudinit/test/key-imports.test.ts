@@ -8,28 +8,28 @@ import { machineAt, runProgram } from './support/program.js';
 import { localService } from './support/servers.js';
 import { put, temporaryFolder, treeText } from './support/temporary.js';
 
-const key = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2E= ${name}`;
-const list = (...names: readonly string[]): string =>
-  JSON.stringify(names.map((name, id) => ({ id, key: key(name) })));
+const fakeKey = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2E= ${name}`;
+const keyListJson = (...names: readonly string[]): string =>
+  JSON.stringify(names.map((name, id) => ({ id, key: fakeKey(name) })));
 
 describe('SSH key imports', () => {
   it('stores each import in its own key set, and continues after a failed import', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
     await using service = await localService({
-      '/users/ann/keys': list('ann1', 'ann2'),
-      '/users/b%2Fb/keys': list('bad'),
+      '/users/ann/keys': keyListJson('ann1', 'ann2'),
+      '/users/b%2Fb/keys': keyListJson('bad'),
       '/users/cid/keys': '{"message":"rate limit"}',
-      '/team.json': list('team'),
+      '/team.json': keyListJson('team'),
     });
     const file = put(
-      folder.path,
+      dir.path,
       'user-data',
       '#cloud-config\nusers:\n' +
         `  - {name: one, coreos-ssh-import-github: ann, coreos-ssh-import-url: "${service.root}team.json"}\n` +
         '  - {name: two, ssh-authorized-keys: [own], coreos-ssh-import-github-users: [b/b, cid, gone, ann]}\n' +
         'hostname: h\n',
     );
-    const root = join(folder.path, 'root');
+    const root = join(dir.path, 'root');
     const machine = { ...machineAt('/nonexistent'), githubApi: service.root };
 
     const { code, stderr } = await runProgram([`-from-file=${file}`, `-root=${root}`], {}, machine);
@@ -45,35 +45,35 @@ describe('SSH key imports', () => {
     ]);
     const tree = treeText(root);
     expect(tree).toContain(
-      `/home/one/.ssh/authorized_keys.d/coreos-cloudinit-one 600\n${key('team')}\n`,
+      `/home/one/.ssh/authorized_keys.d/coreos-cloudinit-one 600\n${fakeKey('team')}\n`,
     );
     expect(tree).toContain(
-      `/home/one/.ssh/authorized_keys.d/github-ann 600\n${key('ann1')}\n${key('ann2')}\n`,
+      `/home/one/.ssh/authorized_keys.d/github-ann 600\n${fakeKey('ann1')}\n${fakeKey('ann2')}\n`,
     );
     expect(tree).toContain(
-      `/home/two/.ssh/authorized_keys 600\nown\n${key('ann1')}\n${key('ann2')}\n`,
+      `/home/two/.ssh/authorized_keys 600\nown\n${fakeKey('ann1')}\n${fakeKey('ann2')}\n`,
     );
     expect(tree).toContain('/etc/hostname 644\nh\n');
     expect(service.asked.at(-1)).toBe('/users/ann/keys');
   });
 
   it('omits URL passwords from log messages', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
     await using service = await localService({
       '/user-data': '#cloud-config\nusers:\n  - nam: one\n',
-      '/team.json': list('team'),
+      '/team.json': keyListJson('team'),
       '/none.json': '{}',
     });
     const { host } = new URL(service.root);
-    const words = (name: string): string =>
+    const userEntry = (name: string): string =>
       `  - {name: ${name}, coreos-ssh-import-url: "http://ann:geh@eim@${host}/${name}.json"}\n`;
-    const body = `users:\n${words('team')}${words('none')}`;
-    const file = put(folder.path, 'user-data', `#cloud-config\n${body}`);
-    const root = `-root=${join(folder.path, 'root')}`;
+    const body = `users:\n${userEntry('team')}${userEntry('none')}`;
+    const file = put(dir.path, 'user-data', `#cloud-config\n${body}`);
+    const rootFlag = `-root=${join(dir.path, 'root')}`;
 
-    const fromFile = await runProgram([`-from-file=${file}`, root]);
+    const fromFile = await runProgram([`-from-file=${file}`, rootFlag]);
     const url = `http://ann:geh@eim@${host}/user-data`;
-    const fromUrl = await runProgram([`-from-url=${url}`, root, '-report=pretty', '-validate']);
+    const fromUrl = await runProgram([`-from-url=${url}`, rootFlag, '-report=pretty', '-validate']);
 
     expect(fromFile.stderr).toContain(`keys of http://ann@${host}/team.json for team user`);
     expect(fromFile.stderr).toContain(
@@ -84,25 +84,25 @@ describe('SSH key imports', () => {
   });
 
   it('does not fetch keys for a user that could not be created', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
     await using service = await localService({});
     const file = put(
-      folder.path,
+      dir.path,
       'user-data',
       '#cloud-config\nusers: [{name: a, groups: [nope], coreos-ssh-import-github: ann}]\n',
     );
     const machine = { ...machineAt('/nonexistent'), githubApi: service.root };
 
-    await runProgram([`-from-file=${file}`, `-root=${folder.path}/root`], {}, machine);
+    await runProgram([`-from-file=${file}`, `-root=${dir.path}/root`], {}, machine);
 
     expect(service.asked).toEqual([]);
   });
 
   it('reports a problem if no fetchKeys function is given', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
     const steps = planBody('users: [{name: a, coreos-ssh-import-github: b}]\n');
 
-    const { problems } = await applyPlan(steps, rootTarget({ root: folder.path }));
+    const { problems } = await applyPlan(steps, rootTarget({ root: dir.path }));
 
     expect(problems).toEqual(['line 2: SSH keys of GitHub user b are not fetched for this node']);
   });

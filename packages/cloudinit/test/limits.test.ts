@@ -8,22 +8,22 @@ import { localService } from './support/servers.js';
 import { put, temporaryFolder } from './support/temporary.js';
 
 const mebibyte = 1024 * 1024;
-const configOf = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');
-const tooLarge = configOf(mebibyte + 1);
+const configOfSize = (bytes: number): string => '#cloud-config\n#'.padEnd(bytes, 'x');
+const tooLarge = configOfSize(mebibyte + 1);
 
 describe('user-data size limit', () => {
   it('accepts a file of exactly 1 MiB, and rejects a larger one', async () => {
-    using folder = temporaryFolder();
-    const fits = put(folder.path, 'a.yaml', configOf(mebibyte));
-    const large = put(folder.path, 'b.yaml', tooLarge);
+    using dir = temporaryFolder();
+    const fileAtLimit = put(dir.path, 'a.yaml', configOfSize(mebibyte));
+    const oversizedFile = put(dir.path, 'b.yaml', tooLarge);
 
-    expect(await runProgram(['-validate', `-from-file=${fits}`])).toMatchObject({
+    expect(await runProgram(['-validate', `-from-file=${fileAtLimit}`])).toMatchObject({
       code: 0,
       stderr: '',
     });
-    expect(await runProgram(['-validate', `-from-file=${large}`])).toMatchObject({
+    expect(await runProgram(['-validate', `-from-file=${oversizedFile}`])).toMatchObject({
       code: 1,
-      stderr: `${large}: larger than the limit of 1 MiB\n`,
+      stderr: `${oversizedFile}: larger than the limit of 1 MiB\n`,
     });
   });
 
@@ -41,7 +41,9 @@ describe('user-data size limit', () => {
     ['-from-url', ''],
     ['-from-ec2-metadata', '2009-04-04/user-data'],
   ])('rejects more than 1 MiB from %s, without retrying', async (flag, path) => {
-    await using service = await localService((asked) => (asked === `/${path}` ? tooLarge : ''));
+    await using service = await localService((requestedPath) =>
+      requestedPath === `/${path}` ? tooLarge : '',
+    );
     const machine = machineAt('/nonexistent');
 
     const { code, stderr } = await runProgram(
@@ -86,10 +88,12 @@ it('shows only an excerpt around a finding in a very long line', () => {
   const padding = 'x'.repeat(5_000);
   const text = `#cloud-config\n{hostname: ${padding}, wrong: 1, manage_etc_hosts: ${padding}}\n`;
 
-  const [shown = ''] = checkUserData(text).findings.map((one) => renderPretty(one, text, 'a.yaml'));
+  const [rendered = ''] = checkUserData(text).findings.map((finding) =>
+    renderPretty(finding, text, 'a.yaml'),
+  );
 
-  const [head, , source = '', mark = ''] = shown.split('\n');
-  expect(head).toBe('a.yaml:2:5014  error: unrecognized key "wrong"');
-  expect(source).toMatch(/^ {2}2 \| …x{77}, wrong: 1, manage_etc_hosts: x+…$/);
-  expect(mark.indexOf('^^^^^')).toBe(source.indexOf('wrong'));
+  const [header, , sourceLine = '', caretLine = ''] = rendered.split('\n');
+  expect(header).toBe('a.yaml:2:5014  error: unrecognized key "wrong"');
+  expect(sourceLine).toMatch(/^ {2}2 \| …x{77}, wrong: 1, manage_etc_hosts: x+…$/);
+  expect(caretLine.indexOf('^^^^^')).toBe(sourceLine.indexOf('wrong'));
 });

@@ -14,60 +14,61 @@ import { put, temporaryFolder, textOf } from './support/temporary.js';
 /** Applies `body`. `results` maps command-line prefixes to fake results. All other commands succeed. */
 async function apply(
   body: string,
-  answers: Readonly<Record<string, Finished>> = {},
+  results: Readonly<Record<string, Finished>> = {},
   root?: string,
 ) {
-  using folder = temporaryFolder();
+  using dir = temporaryFolder();
   const { config } = readBody(body);
-  const ran: string[] = [];
+  const commands: string[] = [];
   const inputs: (string | undefined)[] = [];
-  const said: string[] = [];
+  const logLines: string[] = [];
   const target = machineTarget({
-    root: root ?? folder.path,
+    root: root ?? dir.path,
     hostname: () => 'now',
-    run: (program, words, options) => {
-      const line = [program, ...words].join(' ');
-      ran.push(line);
+    run: (program, args, options) => {
+      const line = [program, ...args].join(' ');
+      commands.push(line);
       inputs.push(options?.input);
-      const key = Object.keys(answers).find((one) => line.startsWith(one));
-      return Promise.resolve(answers[key ?? ''] ?? { code: 0, output: '' });
+      const key = Object.keys(results).find((prefix) => line.startsWith(prefix));
+      return Promise.resolve(results[key ?? ''] ?? { code: 0, output: '' });
     },
   });
   let report: ApplyReport | undefined;
   let error: string | undefined;
   try {
     const steps = planCloudConfig(config, {});
-    report = await applyPlan(steps, target, { onLine: (line) => said.push(line) });
+    report = await applyPlan(steps, target, { onLine: (line) => logLines.push(line) });
   } catch (caught) {
     error = (caught as Error).message;
   }
-  return { ran, inputs, report, error, said };
+  return { ran: commands, inputs, report, error, said: logLines };
 }
 
-const start = (unit: string): string => `coreos: {units: [{name: ${unit}, command: start}]}\n`;
+const configStarting = (unit: string): string =>
+  `coreos: {units: [{name: ${unit}, command: start}]}\n`;
 
 describe('hostname', () => {
   it("sets the kernel's hostname and writes /etc/hostname", async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
 
-    const { ran } = await apply('hostname: core-01\n', {}, folder.path);
+    const { ran: commands } = await apply('hostname: core-01\n', {}, dir.path);
 
-    expect(ran).toEqual(['hostname -- core-01']);
-    expect(textOf(folder.path, 'etc/hostname')).toBe('core-01\n');
+    expect(commands).toEqual(['hostname -- core-01']);
+    expect(textOf(dir.path, 'etc/hostname')).toBe('core-01\n');
   });
 
   it('does not set an unchanged hostname, which would fail in a container', async () => {
-    const { ran, report } = await apply('hostname: now\n');
+    const { ran: commands, report } = await apply('hostname: now\n');
 
-    expect(ran).toEqual([]);
+    expect(commands).toEqual([]);
     expect(report?.lines).toEqual(['Set hostname to now']);
   });
 
   it('aborts if the hostname cannot be set', async () => {
-    const refused = { code: 1, output: 'hostname: you must be root\n' };
+    const permissionDenied = { code: 1, output: 'hostname: you must be root\n' };
 
     const { error } = await apply('hostname: n\nwrite_files: [{path: /a}]\n', {
-      hostname: refused,
+      hostname: permissionDenied,
     });
 
     expect(error).toBe('setting the host name to n failed: hostname: you must be root');
@@ -81,16 +82,16 @@ describe('units', () => {
       '    - {name: a.service, enable: true, content: "[Service]", command: start}\n' +
       '    - {name: b.socket, enable: true, runtime: true, command: restart}\n';
 
-    const { ran, said } = await apply(units);
+    const { ran: commands, said: logLines } = await apply(units);
 
-    expect(ran).toEqual([
+    expect(commands).toEqual([
       'systemctl --no-reload --quiet --force enable -- a.service',
       'systemctl --no-reload --quiet --force --runtime enable -- b.socket',
       'systemctl daemon-reload',
       'systemctl start -- a.service',
       'systemctl restart -- b.socket',
     ]);
-    expect(said.slice(-4)).toEqual([
+    expect(logLines.slice(-4)).toEqual([
       `Calling unit command "start" on "a.service"'`,
       'Result of "start" on "a.service": done',
       `Calling unit command "restart" on "b.socket"'`,
@@ -99,18 +100,18 @@ describe('units', () => {
   });
 
   it('skips daemon-reload if no unit file has changed since systemd started', async () => {
-    using folder = temporaryFolder();
+    using dir = temporaryFolder();
     const body = 'coreos: {units: [{name: a.service, content: "[Service]", command: start}]}\n';
-    const socket = put(folder.path, 'run/systemd/private', '');
-    const unit = join(folder.path, 'etc/systemd/system/a.service');
-    const first = await apply(body, {}, folder.path);
+    const socket = put(dir.path, 'run/systemd/private', '');
+    const unitFile = join(dir.path, 'etc/systemd/system/a.service');
+    const first = await apply(body, {}, dir.path);
     // Simulate a restart of systemd. File timestamps are coarse, so repeat until the socket is
     // newer than the unit.
     do writeFileSync(socket, '');
-    while (lstatSync(socket).ctimeMs <= lstatSync(unit).ctimeMs);
+    while (lstatSync(socket).ctimeMs <= lstatSync(unitFile).ctimeMs);
 
-    const second = await apply(body, {}, folder.path);
-    const changed = await apply(body.replace('[Service]', '[Unit]'), {}, folder.path);
+    const second = await apply(body, {}, dir.path);
+    const changed = await apply(body.replace('[Service]', '[Unit]'), {}, dir.path);
 
     expect(first.ran).toEqual(['systemctl daemon-reload', 'systemctl start -- a.service']);
     expect(second.ran).toEqual(['systemctl start -- a.service']);
@@ -139,7 +140,9 @@ describe('units', () => {
     [5, 'Failed to start a.service: Unit a.service not found.\n'],
     [1, 'Failed to start a.service: Unit a.service is masked.\n'],
   ])('aborts like the original if a job cannot be queued (exit code %d)', async (code, output) => {
-    const { error } = await apply(start('a.service'), { 'systemctl start': { code, output } });
+    const { error } = await apply(configStarting('a.service'), {
+      'systemctl start': { code, output },
+    });
 
     expect(error).toBe(`"start" on "a.service" failed: ${output.trim()}`);
   });
@@ -166,15 +169,15 @@ describe('units', () => {
 });
 
 describe('users', () => {
-  const everything =
+  const userWithAllFields =
     'users:\n  - name: elroy\n    passwd: $6$x\n    gecos: Elroy J\n    homedir: /home/e\n' +
     '    no_create_home: true\n    primary_group: users\n    groups: [sudo, docker]\n' +
     '    no_user_group: true\n    system: true\n    no_log_init: true\n    shell: /bin/sh\n';
 
   it('runs useradd with the same arguments in the same order as the original', async () => {
-    const { ran } = await apply(everything, { 'id -u': { code: 1, output: '' } });
+    const { ran: commands } = await apply(userWithAllFields, { 'id -u': { code: 1, output: '' } });
 
-    expect(ran).toEqual([
+    expect(commands).toEqual([
       'id -u -- elroy',
       '/usr/sbin/useradd --password $6$x --comment Elroy J --home-dir /home/e --no-create-home ' +
         '--gid users --groups sudo,docker --no-user-group --system --no-log-init ' +
@@ -183,9 +186,9 @@ describe('users', () => {
   });
 
   it('only sets the password of an existing user, and passes it on stdin', async () => {
-    const { ran, inputs, report } = await apply(everything);
+    const { ran: commands, inputs, report } = await apply(userWithAllFields);
 
-    expect(ran).toEqual(['id -u -- elroy', '/usr/sbin/chpasswd -e']);
+    expect(commands).toEqual(['id -u -- elroy', '/usr/sbin/chpasswd -e']);
     expect(inputs[1]).toBe('elroy:$6$x');
     expect(report?.lines).toEqual(["User 'elroy' exists, ignoring creation-time fields"]);
   });
@@ -193,10 +196,10 @@ describe('users', () => {
   it("rejects a password with a newline, which could set another user's password", async () => {
     const body = 'users:\n  - name: elroy\n    passwd: "a\\nroot:b"\n';
 
-    const { error, ran } = await apply(body);
+    const { error, ran: commands } = await apply(body);
 
     expect(error).toContain('invalid passwd');
-    expect(ran).toEqual([]);
+    expect(commands).toEqual([]);
   });
 
   it('aborts with the reason and the config line if useradd fails', async () => {
@@ -211,14 +214,14 @@ describe('users', () => {
   });
 
   it.runIf(process.getuid?.() === 0)('makes the user the owner of the SSH key files', async () => {
-    using folder = temporaryFolder();
-    put(folder.path, 'etc/passwd', 'core:x:500:501::/home/core:/bin/bash\n');
-    chmodSync(folder.path, 0o755);
+    using dir = temporaryFolder();
+    put(dir.path, 'etc/passwd', 'core:x:500:501::/home/core:/bin/bash\n');
+    chmodSync(dir.path, 0o755);
 
-    await apply('ssh_authorized_keys: [ssh-rsa x]\n', {}, folder.path);
+    await apply('ssh_authorized_keys: [ssh-rsa x]\n', {}, dir.path);
 
     for (const path of ['.ssh', '.ssh/authorized_keys', '.ssh/authorized_keys.d']) {
-      const { uid, gid } = lstatSync(join(folder.path, 'home/core', path));
+      const { uid, gid } = lstatSync(join(dir.path, 'home/core', path));
       expect([path, uid, gid]).toEqual([path, 500, 501]);
     }
   });

@@ -7,8 +7,8 @@ import { runProgram } from './support/program.js';
 import { put, temporaryFolder, textOf } from './support/temporary.js';
 
 /** Creates a config drive with the given network configuration, and returns its path. */
-function writeDrive(folder: string, network: string): string {
-  const drive = join(folder, 'drive');
+function writeDrive(dir: string, network: string): string {
+  const drive = join(dir, 'drive');
   const files = {
     'latest/meta_data.json': '\ufeff{"network_config": {"content_path": "/content/0000"}}',
     'latest/user_data': '#cloud-config\nhostname: n1\n',
@@ -19,12 +19,12 @@ function writeDrive(folder: string, network: string): string {
 }
 
 it('applies the network configuration of a config drive together with its cloud-config', async () => {
-  using folder = temporaryFolder();
-  const drive = writeDrive(folder.path, 'iface eth0 inet dhcp\n');
-  const root = join(folder.path, 'root');
+  using dir = temporaryFolder();
+  const drive = writeDrive(dir.path, 'iface eth0 inet dhcp\n');
+  const root = join(dir.path, 'root');
 
-  const words = [`-from-configdrive=${drive}`, '-convert-netconf=debian', `-root=${root}`];
-  const { code, stderr } = await runProgram(words);
+  const args = [`-from-configdrive=${drive}`, '-convert-netconf=debian', `-root=${root}`];
+  const { code, stderr } = await runProgram(args);
 
   expect(code, stderr).toBe(0);
   expect(textOf(root, 'run/systemd/network/00-eth0.network')).toBe(
@@ -35,18 +35,20 @@ it('applies the network configuration of a config drive together with its cloud-
 });
 
 it('changes nothing if the network configuration is invalid or missing', async () => {
-  using folder = temporaryFolder();
-  const drive = writeDrive(folder.path, 'iface eth0 inet ppp\n');
-  const root = join(folder.path, 'root');
+  using dir = temporaryFolder();
+  const drive = writeDrive(dir.path, 'iface eth0 inet ppp\n');
+  const root = join(dir.path, 'root');
   const file = join(drive, 'openstack/latest/user_data');
 
-  const words = ['-convert-netconf=debian', `-root=${root}`];
-  const wrong = await runProgram([`-from-configdrive=${drive}`, ...words]);
-  const none = await runProgram([`-from-file=${file}`, ...words]);
+  const args = ['-convert-netconf=debian', `-root=${root}`];
+  const invalidResult = await runProgram([`-from-configdrive=${drive}`, ...args]);
+  const missingResult = await runProgram([`-from-file=${file}`, ...args]);
 
-  expect([wrong.code, none.code]).toEqual([1, 1]);
-  expect(wrong.stderr).toContain('Failed to generate interfaces: invalid config method "ppp"\n');
-  expect(none.stderr).toContain(
+  expect([invalidResult.code, missingResult.code]).toEqual([1, 1]);
+  expect(invalidResult.stderr).toContain(
+    'Failed to generate interfaces: invalid config method "ppp"\n',
+  );
+  expect(missingResult.stderr).toContain(
     'Failed to generate interfaces: the data source has no network configuration\n',
   );
   expect(existsSync(root)).toBe(false);

@@ -7,7 +7,7 @@ import { convertNetconf, converters } from '../src/netconf/index.js';
 import type { Converter } from '../src/netconf/index.js';
 
 /** Converts `network`, and renders the resulting files, preparations and problems as text. */
-function shown(converter: Converter, network: unknown): string {
+function convertToText(converter: Converter, network: unknown): string {
   const { files, interfaces, modules, problems } = convertNetconf(converter, network);
   return [
     ...files.map(({ name, content }) => `== ${name}\n${content}`),
@@ -18,7 +18,7 @@ function shown(converter: Converter, network: unknown): string {
 }
 
 /** Test cases: a title, the converter, its input and the expected output. */
-const documents: readonly [string, Converter, unknown, string][] = [
+const providerCases: readonly [string, Converter, unknown, string][] = [
   [
     'a VLAN on a bond of two network cards',
     'debian',
@@ -341,11 +341,11 @@ down: ens192
 ];
 
 describe('convertNetconf', () => {
-  it.each(documents)('converts %s (%s)', (_name, converter, network, text) => {
-    expect(shown(converter, network)).toBe(text);
+  it.each(providerCases)('converts %s (%s)', (_name, converter, network, text) => {
+    expect(convertToText(converter, network)).toBe(text);
   });
 
-  const lan = 'iface eth0 inet static\naddress 10.0.0.1\nnetmask 255.0.0.0\n';
+  const staticStanza = 'iface eth0 inet static\naddress 10.0.0.1\nnetmask 255.0.0.0\n';
   it.each<[Converter, unknown, string]>([
     ['debian', 'address 10.0.0.1', 'missing stanza start "address 10.0.0.1"'],
     ['debian', 'auto', 'malformed stanza start "auto"'],
@@ -353,8 +353,8 @@ describe('convertNetconf', () => {
     ['debian', 'iface eth0 inet', 'incorrect number of attributes'],
     ['debian', 'iface eth0 inet ppp', 'invalid config method "ppp"'],
     ['debian', 'iface eth0 inet static', 'malformed static network config for "eth0"'],
-    ['debian', `${lan}netmask 255.0.255.0`, 'malformed static network config for "eth0"'],
-    ['debian', `${lan}hwaddress ether x`, 'malformed hwaddress option for "eth0"'],
+    ['debian', `${staticStanza}netmask 255.0.255.0`, 'malformed static network config for "eth0"'],
+    ['debian', `${staticStanza}hwaddress ether x`, 'malformed hwaddress option for "eth0"'],
     ['debian', 'iface lan inet dhcp\nvlan_raw_device eth0', 'malformed vlan name "lan"'],
     ['debian', 'iface eth0.4095 inet dhcp', 'malformed vlan name "eth0.4095"'],
     ['debian', 'iface a/b inet dhcp', 'invalid interface name "a/b"'],
@@ -370,43 +370,47 @@ describe('convertNetconf', () => {
       { dns: { nameservers: ['x'] } },
       'could not parse "x" as nameserver IP address',
     ],
-    ['digitalocean', onCard({ ipv4: {} }), 'could not parse "" as IPv4 address'],
+    ['digitalocean', digitaloceanMetadata({ ipv4: {} }), 'could not parse "" as IPv4 address'],
     [
       'digitalocean',
-      onCard({ ipv4: { ip_address: '10.0.0.1', netmask: '24' } }),
+      digitaloceanMetadata({ ipv4: { ip_address: '10.0.0.1', netmask: '24' } }),
       'could not parse "24" as IPv4 mask',
     ],
     [
       'digitalocean',
-      onCard({ ipv4: { ip_address: '10.0.0.1', netmask: '255.0.0.0' } }),
+      digitaloceanMetadata({ ipv4: { ip_address: '10.0.0.1', netmask: '255.0.0.0' } }),
       'could not parse "" as IPv4 gateway',
     ],
     [
       'digitalocean',
-      onCard({ ipv6: { ip_address: '10.0.0.1' } }),
+      digitaloceanMetadata({ ipv6: { ip_address: '10.0.0.1' } }),
       'could not parse "10.0.0.1" as IPv6 address',
     ],
     [
       'digitalocean',
-      onCard({ ipv6: { ip_address: '::1', cidr: 129 } }),
+      digitaloceanMetadata({ ipv6: { ip_address: '::1', cidr: 129 } }),
       'could not parse "129" as length of an IPv6 prefix',
     ],
     [
       'digitalocean',
-      onCard({ anchor_ipv4: { ip_address: 'x' } }),
+      digitaloceanMetadata({ anchor_ipv4: { ip_address: 'x' } }),
       'could not parse "x" as anchor IPv4 address',
     ],
-    ['digitalocean', onCard({}), 'invalid MAC address'],
-    ['digitalocean', onCard({ mac: '00:11:22' }), 'address 00:11:22: invalid MAC address'],
-    ['digitalocean', onCard({ mac: 1 }), 'interfaces.public[0].mac is not a string'],
+    ['digitalocean', digitaloceanMetadata({}), 'invalid MAC address'],
+    [
+      'digitalocean',
+      digitaloceanMetadata({ mac: '00:11:22' }),
+      'address 00:11:22: invalid MAC address',
+    ],
+    ['digitalocean', digitaloceanMetadata({ mac: 1 }), 'interfaces.public[0].mac is not a string'],
     ['digitalocean', { interfaces: { public: {} } }, 'interfaces.public is not a list'],
     ['digitalocean', [], 'the network configuration is not an object'],
     ['packet', {}, 'the metadata has no network.interfaces'],
-    ['packet', onServer({ address: 'x' }), 'invalid IP address: x'],
-    ['packet', onServer({ address: '10.0.0.1' }), 'invalid netmask "" of 10.0.0.1'],
+    ['packet', packetMetadata({ address: 'x' }), 'invalid IP address: x'],
+    ['packet', packetMetadata({ address: '10.0.0.1' }), 'invalid netmask "" of 10.0.0.1'],
     [
       'packet',
-      onServer({ address: '10.0.0.1', netmask: '255.0.0.0', public: 'yes' }),
+      packetMetadata({ address: '10.0.0.1', netmask: '255.0.0.0', public: 'yes' }),
       'network.addresses[0].public is not true or false',
     ],
     ['vmware', { 'dns.server.0': 'x' }, 'invalid nameserver: "x"'],
@@ -414,8 +418,8 @@ describe('convertNetconf', () => {
     ['vmware', { 'interface.0.ip.0.address': '10.0.0.1' }, 'invalid address: "10.0.0.1"'],
     ['vmware', { 'interface.0.route.0.gateway': '10.0.0.1' }, 'missing destination key'],
     ['vmware', { 'interface.0.route.0.destination': '10.0.0.0/8' }, 'missing gateway key'],
-    ['vmware', route('x', '10.0.0.0/8'), 'invalid gateway: "x"'],
-    ['vmware', route('10.0.0.1', '10.0.0.0/33'), 'invalid CIDR address: 10.0.0.0/33'],
+    ['vmware', vmwareRoute('x', '10.0.0.0/8'), 'invalid gateway: "x"'],
+    ['vmware', vmwareRoute('10.0.0.1', '10.0.0.0/33'), 'invalid CIDR address: 10.0.0.0/33'],
     [
       'vmware',
       { 'interface.0.dhcp': 'yes', 'interface.0.mac': 'x' },
@@ -433,7 +437,7 @@ describe('convertNetconf', () => {
   });
 
   it('returns files or throws a CloudinitError for any input', () => {
-    const words = fc.constantFrom(
+    const token = fc.constantFrom(
       ...'auto iface inet static dhcp manual address netmask gateway 10.0.0.1 255.0.0.0 fe80::1'.split(
         ' ',
       ),
@@ -453,11 +457,11 @@ describe('convertNetconf', () => {
     );
     const text = fc.oneof(
       fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes).toString('latin1')),
-      fc.array(words, { maxLength: 40 }).map((all) => all.join(' ')),
+      fc.array(token, { maxLength: 40 }).map((tokens) => tokens.join(' ')),
     );
     const input = fc.oneof(
       fc.record({ converter: fc.constant('debian' as const), network: text }),
-      fc.record({ converter: fc.constantFrom(...converters), network: changed() }),
+      fc.record({ converter: fc.constantFrom(...converters), network: mutatedDocument() }),
     );
     fc.assert(
       fc.property(input, ({ converter, network }) => {
@@ -474,16 +478,16 @@ describe('convertNetconf', () => {
 });
 
 /** DigitalOcean metadata with one public network card. */
-function onCard(card: object): unknown {
+function digitaloceanMetadata(card: object): unknown {
   return { interfaces: { public: [card] } };
 }
 
 /** Packet metadata with one address. */
-function onServer(address: object): unknown {
+function packetMetadata(address: object): unknown {
   return { network: { interfaces: [{ name: 'eth0' }], addresses: [address] } };
 }
 
-function route(gateway: string, destination: string): unknown {
+function vmwareRoute(gateway: string, destination: string): unknown {
   return {
     'interface.0.route.0.gateway': gateway,
     'interface.0.route.0.destination': destination,
@@ -491,14 +495,14 @@ function route(gateway: string, destination: string): unknown {
 }
 
 /** Generates one of the test inputs with one of its values replaced at random. */
-function changed(): fc.Arbitrary<unknown> {
-  const source = fc.constantFrom(...documents.map(([, , network]) => network));
+function mutatedDocument(): fc.Arbitrary<unknown> {
+  const source = fc.constantFrom(...providerCases.map(([, , network]) => network));
   const value = fc.oneof(fc.jsonValue(), fc.constantFrom('10.0.0.1', '::1', '255.0.0.0', null));
-  return fc.tuple(source, fc.nat(), value).map(([network, at, other]) => {
-    let place = 0;
-    const copy: unknown = JSON.parse(JSON.stringify(network), (_key, own: unknown) => {
-      place += 1;
-      return place === (at % 60) + 1 ? other : own;
+  return fc.tuple(source, fc.nat(), value).map(([network, targetIndex, replacement]) => {
+    let visitCount = 0;
+    const copy: unknown = JSON.parse(JSON.stringify(network), (_key, originalValue: unknown) => {
+      visitCount += 1;
+      return visitCount === (targetIndex % 60) + 1 ? replacement : originalValue;
     });
     return copy;
   });

@@ -15,7 +15,7 @@ import { convertNetconf } from '../src/netconf/index.js';
 import { machineAt } from './support/program.js';
 import { temporaryFolder } from './support/temporary.js';
 
-const text = `iface bond0 inet dhcp
+const interfacesFile = `iface bond0 inet dhcp
   bond-slaves eth0 eth1
   bond-mode 4
 iface vlan7 inet static
@@ -25,28 +25,28 @@ iface vlan7 inet static
   vlan_raw_device bond0`;
 
 function apply(target: Target): Promise<ApplyReport> {
-  const network = convertNetconf('debian', text);
+  const network = convertNetconf('debian', interfacesFile);
   return applyPlan(planCloudConfig(emptyConfig(), {}, { network }), target);
 }
 
 /** Creates a machine target with the given directories in /sys, and records the commands that it runs. */
-function machine(
+function createMachine(
   root: string,
-  folders: readonly string[],
-  answer?: (line: string) => Finished | undefined,
+  sysDirs: readonly string[],
+  fakeResult?: (line: string) => Finished | undefined,
 ): { readonly target: Target; readonly ran: readonly string[] } {
-  for (const folder of folders) mkdirSync(join(root, 'sys', folder), { recursive: true });
-  const { run, ran } = machineAt(root, answer);
-  return { target: machineTarget({ root, run }), ran };
+  for (const dir of sysDirs) mkdirSync(join(root, 'sys', dir), { recursive: true });
+  const { run, ran: commands } = machineAt(root, fakeResult);
+  return { target: machineTarget({ root, run }), ran: commands };
 }
 
 it('takes existing interfaces down and loads modules before writing the units', async () => {
-  using folder = temporaryFolder();
-  const { target, ran } = machine(folder.path, ['class/net/eth0', 'class/net/bond0']);
+  using dir = temporaryFolder();
+  const { target, ran: commands } = createMachine(dir.path, ['class/net/eth0', 'class/net/bond0']);
 
   const { lines, problems } = await apply(target);
 
-  expect(ran).toEqual([
+  expect(commands).toEqual([
     'ip link set dev bond0 down',
     'ip link set dev eth0 down',
     'modprobe 8021q',
@@ -67,22 +67,22 @@ it('takes existing interfaces down and loads modules before writing the units', 
 });
 
 it('continues if an interface cannot be taken down, and skips modules that are already loaded', async () => {
-  using folder = temporaryFolder();
-  const there = ['class/net/eth0', 'module/8021q', 'module/bonding'];
-  const { target, ran } = machine(folder.path, there, (line) =>
+  using dir = temporaryFolder();
+  const existingSysDirs = ['class/net/eth0', 'module/8021q', 'module/bonding'];
+  const { target, ran: commands } = createMachine(dir.path, existingSysDirs, (line) =>
     line.startsWith('ip ') ? { code: 2, output: 'not permitted\n' } : undefined,
   );
 
   const { problems } = await apply(target);
 
-  expect(ran.filter((line) => line.startsWith('modprobe'))).toEqual([]);
+  expect(commands.filter((line) => line.startsWith('modprobe'))).toEqual([]);
   expect(problems).toContain('taking down interface "eth0" failed: not permitted');
-  expect(existsSync(join(folder.path, 'run/systemd/network/02-eth0.network'))).toBe(true);
+  expect(existsSync(join(dir.path, 'run/systemd/network/02-eth0.network'))).toBe(true);
 });
 
 it('fails if a kernel module cannot be loaded', async () => {
-  using folder = temporaryFolder();
-  const { target } = machine(folder.path, [], (line) =>
+  using dir = temporaryFolder();
+  const { target } = createMachine(dir.path, [], (line) =>
     line.startsWith('modprobe') ? { code: 1, output: 'no such module' } : undefined,
   );
 
@@ -95,9 +95,9 @@ it('fails if a kernel module cannot be loaded', async () => {
 });
 
 it('writes the units under -root, and logs the commands to run on the machine', async () => {
-  using folder = temporaryFolder();
+  using dir = temporaryFolder();
 
-  const { lines } = await apply(rootTarget({ root: folder.path }));
+  const { lines } = await apply(rootTarget({ root: dir.path }));
 
   expect(lines).toContain(
     'Interfaces are not changed with -root. On the machine, run: ip link set dev eth0 down',
@@ -105,7 +105,7 @@ it('writes the units under -root, and logs the commands to run on the machine', 
   expect(lines).toContain(
     'Kernel modules are not loaded with -root. On the machine, run: modprobe bonding mode=4',
   );
-  expect(existsSync(join(folder.path, 'run/systemd/network/00-vlan7.network'))).toBe(true);
+  expect(existsSync(join(dir.path, 'run/systemd/network/00-vlan7.network'))).toBe(true);
 });
 
 it('adds no steps for an empty network configuration', () => {

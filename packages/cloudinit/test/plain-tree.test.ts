@@ -7,21 +7,21 @@ import { describe, expect, it } from 'vitest';
 import { readLibraryTree } from '../src/read/library-tree.js';
 import { readPlainTree } from '../src/read/plain-tree.js';
 
-const examples = join(import.meta.dirname, '../../../examples');
-const files = [join(import.meta.dirname, 'corpus'), examples].flatMap((folder) =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+const examplesDir = join(import.meta.dirname, '../../../examples');
+const files = [join(import.meta.dirname, 'corpus'), examplesDir].flatMap((dir) =>
+  readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.yaml'))
-    .map((name) => join(folder, name)),
+    .map((name) => join(dir, name)),
 );
 
 /** Asserts that both parsers produce the same tree. Returns false if the fast parser does not support the text. */
-function isReadAlike(text: string): boolean {
+function compareWithLibrary(text: string): boolean {
   const tree = readPlainTree(text);
   if (tree !== undefined) expect(tree, JSON.stringify(text)).toEqual(readLibraryTree(text));
   return tree !== undefined;
 }
 
-const oneOf = (words: string): fc.Arbitrary<string> => fc.constantFrom(...words.split('·'));
+const oneOf = (choices: string): fc.Arbitrary<string> => fc.constantFrom(...choices.split('·'));
 const key = fc.oneof(
   { weight: 30, arbitrary: oneOf('a·b-c') },
   oneOf('yes·0644·1.5·a/b·é·null·~·<<·a b·"a"·-a·.a·a '),
@@ -42,59 +42,64 @@ const margin = oneOf('  ·  ·  ·  ·    ·    · ·');
 
 /** Generates the lines of a nested YAML map or list that is usually valid. */
 function block(depth: number): fc.Arbitrary<readonly string[]> {
-  const text = fc.tuple(header, margin, fc.array(textLine, { maxLength: 4 }));
+  const blockScalar = fc.tuple(header, margin, fc.array(textLine, { maxLength: 4 }));
   const nested = depth === 0 ? [] : [fc.tuple(oneOf('···  ·# c'), margin, block(depth - 1))];
-  const below = fc
-    .oneof(text, ...nested)
+  const multilineValue = fc
+    .oneof(blockScalar, ...nested)
     .map(([first, indentation, lines]) => [first, ...lines.map((line) => indentation + line)]);
-  const behind = fc.oneof(
-    value.map((one) => [one]),
-    below,
+  const valueLines = fc.oneof(
+    value.map((scalar) => [scalar]),
+    multilineValue,
   );
   const entry = fc
-    .tuple(key, oneOf(': ·: ·: ·: ·: ·: ·: ·:  ·:  ·:'), behind)
+    .tuple(key, oneOf(': ·: ·: ·: ·: ·: ·: ·:  ·:  ·:'), valueLines)
     .map(([name, colon, [first = '', ...rest]]) => [name + colon + first, ...rest]);
-  const inItem = depth === 0 ? behind : fc.oneof(behind, block(depth - 1));
-  const item = inItem.map(([first = '', ...rest]) => [
+  const itemContent = depth === 0 ? valueLines : fc.oneof(valueLines, block(depth - 1));
+  const item = itemContent.map(([first = '', ...rest]) => [
     `- ${first}`,
-    ...rest.map((one) => `  ${one}`),
+    ...rest.map((line) => `  ${line}`),
   ]);
-  const gap = oneOf('# c·  # c··   ').map((line) => [line]);
-  const several = (one: fc.Arbitrary<readonly string[]>): fc.Arbitrary<readonly string[]> =>
+  const blankOrComment = oneOf('# c·  # c··   ').map((line) => [line]);
+  const repeatWithGaps = (
+    element: fc.Arbitrary<readonly string[]>,
+  ): fc.Arbitrary<readonly string[]> =>
     fc
-      .array(fc.oneof({ weight: 9, arbitrary: one }, gap), { minLength: 1, maxLength: 3 })
-      .map((all) => all.flat());
-  return fc.oneof(several(entry), several(item));
+      .array(fc.oneof({ weight: 9, arbitrary: element }, blankOrComment), {
+        minLength: 1,
+        maxLength: 3,
+      })
+      .map((groups) => groups.flat());
+  return fc.oneof(repeatWithGaps(entry), repeatWithGaps(item));
 }
 
-const text = fc
+const yamlDocument = fc
   .tuple(oneOf('···---\n·--- # c\n· '), block(3), oneOf('\n·\n··\n\n·\n  ·\n...\n·\n---\na: b\n'))
   .map(([start, lines, end]) => start + lines.join('\n') + end);
-const slip = fc.option(fc.tuple(fc.nat(200), fc.nat(2), oneOf('· ·\n·:·-·#·\t·"·  ·|·: ·- ')), {
+const mutation = fc.option(fc.tuple(fc.nat(200), fc.nat(2), oneOf('· ·\n·:·-·#·\t·"·  ·|·: ·- ')), {
   freq: 1,
 });
-const slippedText = fc.tuple(text, slip).map(([whole, place]) => {
-  if (place === null) return whole;
-  const [at, length, piece] = place;
-  return whole.slice(0, at) + piece + whole.slice(at + length);
+const mutatedDocument = fc.tuple(yamlDocument, mutation).map(([original, edit]) => {
+  if (edit === null) return original;
+  const [offset, length, inserted] = edit;
+  return original.slice(0, offset) + inserted + original.slice(offset + length);
 });
 
 describe('readFastTree', () => {
   it('produces the same tree as the YAML library', () => {
     const runs = Number(process.env['CORRAL_RUNS'] ?? 3_000);
-    let taken = 0;
+    let acceptedCount = 0;
 
-    const isAlike = fc.property(slippedText, (one) => {
-      if (isReadAlike(one)) taken += 1;
+    const property = fc.property(mutatedDocument, (input) => {
+      if (compareWithLibrary(input)) acceptedCount += 1;
     });
-    fc.assert(isAlike, { numRuns: runs });
+    fc.assert(property, { numRuns: runs });
 
-    expect(taken).toBeGreaterThan(runs / 10);
+    expect(acceptedCount).toBeGreaterThan(runs / 10);
   });
 
   it('supports most of the example cloud-configs', () => {
-    const taken = files.filter((file) => isReadAlike(readFileSync(file, 'utf8')));
+    const acceptedFiles = files.filter((file) => compareWithLibrary(readFileSync(file, 'utf8')));
 
-    expect(taken.length).toBeGreaterThan(files.length / 2);
+    expect(acceptedFiles.length).toBeGreaterThan(files.length / 2);
   });
 });

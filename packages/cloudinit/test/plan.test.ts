@@ -4,10 +4,10 @@ import type { Step } from '../src/apply/plan.js';
 import { planBody, readBody } from './support/cloud-config.js';
 
 /** Summarizes each step in one line, omitting the unmask steps of the four implicit units. */
-function short(steps: readonly Step[]): string[] {
-  const implicit = /\/(etcd|etcd2|fleet|locksmithd)\.service$/;
+function summarize(steps: readonly Step[]): string[] {
+  const implicitUnitPattern = /\/(etcd|etcd2|fleet|locksmithd)\.service$/;
   return steps.flatMap((step) => {
-    if (step.kind === 'unmask' && implicit.test(step.path)) return [];
+    if (step.kind === 'unmask' && implicitUnitPattern.test(step.path)) return [];
     if (step.kind === 'file') return [`file ${step.path} ${step.mode.toString(8)}`];
     if (step.kind === 'unit-command') return [`${step.command} ${step.unit}`];
     if (step.kind === 'enable') return [`enable ${step.unit}`];
@@ -31,7 +31,7 @@ describe('items that can fail', () => {
     const onFailure = ({ message }: Error): unknown => failures.push(message);
     const steps = planCloudConfig(config, {}, { onFailure });
 
-    expect(short(steps)).toEqual([
+    expect(summarize(steps)).toEqual([
       'file /d 644',
       'file /etc/systemd/system/c.service 644',
       'file /etc/systemd/system/d.service 644',
@@ -55,7 +55,7 @@ describe('items that can fail', () => {
         'coreos: {units: [{name: a.service, command: start}]}\n',
     );
 
-    expect(short(steps).slice(0, 2)).toEqual(['hostname', 'user']);
+    expect(summarize(steps).slice(0, 2)).toEqual(['hostname', 'user']);
     expect(steps.at(-1)).toEqual({
       kind: 'import-keys',
       user: 'a',
@@ -75,7 +75,7 @@ describe('planCloudConfig', () => {
         '    - {command: start}\n',
     );
 
-    expect(short(steps)).toEqual([
+    expect(summarize(steps)).toEqual([
       'file /etc/systemd/system/b.service 644',
       'file /etc/systemd/system/b.service.d/1.conf 644',
       'file /etc/systemd/network/10-a.network 644',
@@ -95,7 +95,7 @@ describe('planCloudConfig', () => {
       'coreos:\n  units:\n    - {name: a.service, drop-ins: [{name: x}, {content: y}]}\n',
     );
 
-    expect(short(steps)).toEqual([]);
+    expect(summarize(steps)).toEqual([]);
   });
 
   it("masks locksmithd if the reboot strategy is off, and stops it after the user's commands", () => {
@@ -103,7 +103,7 @@ describe('planCloudConfig', () => {
       'coreos:\n  update: {reboot-strategy: off, group: beta}\n  units: [{name: x.service, command: start}]\n',
     );
 
-    expect(short(steps)).toEqual([
+    expect(summarize(steps)).toEqual([
       'update-conf',
       'mask /run/systemd/system/locksmithd.service',
       'start x.service',
@@ -117,7 +117,7 @@ describe('planCloudConfig', () => {
       'write_files:\n  - {path: /a, permissions: 744}\n  - {path: b/../c, permissions: "04755"}\n  - {path: /d}\n',
     );
 
-    expect(short(steps)).toEqual(['file /a 744', 'file /c 755', 'file /d 644']);
+    expect(summarize(steps)).toEqual(['file /a 744', 'file /c 755', 'file /d 644']);
   });
 
   it('does not update /etc/environment if write_files contains it', () => {
@@ -173,7 +173,7 @@ describe('planCloudConfig', () => {
       'line 4: unit "a.service": the drop-in "../x" needs a file name without "/"',
     ],
   ])('rejects %s', (body, message) => {
-    const refusal = expect.objectContaining({ code: 'E_APPLY', message }) as Error;
-    expect(() => planBody(`${body}\n`)).toThrow(refusal);
+    const expectedError = expect.objectContaining({ code: 'E_APPLY', message }) as Error;
+    expect(() => planBody(`${body}\n`)).toThrow(expectedError);
   });
 });

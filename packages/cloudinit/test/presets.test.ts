@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest';
 import { readCommandLine } from '../src/program/flags.js';
 
-function sourcesOf(...words: readonly string[]): unknown {
-  const read = readCommandLine(words);
-  return read.kind === 'run'
-    ? read.arguments.sources.map(({ flag, value }) => `${flag}=${value}`)
-    : read.text;
+function parseSources(...args: readonly string[]): unknown {
+  const commandLine = readCommandLine(args);
+  return commandLine.kind === 'run'
+    ? commandLine.arguments.sources.map(({ flag, value }) => `${flag}=${value}`)
+    : commandLine.text;
 }
 
 it.each([
@@ -20,19 +20,19 @@ it.each([
   ['cloudsigma', ['from-cloudsigma-metadata=true']],
   ['packet', ['from-packet-metadata=https://metadata.packet.net/']],
 ])('expands -oem=%s to %j', (name, sources) => {
-  expect(sourcesOf(`-oem=${name}`)).toEqual(sources);
+  expect(parseSources(`-oem=${name}`)).toEqual(sources);
 });
 
 it('lets a preset override the flags that it sets, and keeps the others', () => {
-  expect(sourcesOf('-oem=azure', '-from-waagent=/mine', '-from-file=/f')).toEqual([
+  expect(parseSources('-oem=azure', '-from-waagent=/mine', '-from-file=/f')).toEqual([
     'from-file=/f',
     'from-waagent=/var/lib/waagent',
   ]);
 });
 
 it('treats -from-metadata-service as -from-ec2-metadata with the default address', () => {
-  expect(sourcesOf('-from-metadata-service')).toEqual([
+  expect(parseSources('-from-metadata-service')).toEqual([
     'from-ec2-metadata=http://169.254.169.254/',
   ]);
-  expect(sourcesOf('-from-metadata-service=false', '-from-file=/f')).toEqual(['from-file=/f']);
+  expect(parseSources('-from-metadata-service=false', '-from-file=/f')).toEqual(['from-file=/f']);
 });

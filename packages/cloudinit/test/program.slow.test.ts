@@ -9,22 +9,22 @@ import type { Result } from './support/program.js';
 import { put, temporaryFolder, treeText } from './support/temporary.js';
 
 const bin = join(import.meta.dirname, '../bin/coreos-cloudinit.js');
-const article = join(import.meta.dirname, '../../../examples/article');
+const articleDir = join(import.meta.dirname, '../../../examples/article');
 
-async function withFile(
+async function runWithUserData(
   text: string | Buffer,
-  words: (file: string, root: string) => string[],
+  buildArgs: (file: string, root: string) => string[],
 ): Promise<Result & { tree: string }> {
-  using folder = temporaryFolder();
-  const file = put(folder.path, 'user-data', text);
-  const root = join(folder.path, 'root');
-  const result = await run(words(file, root), { COREOS_PRIVATE_IPV4: '10.9.8.7' });
-  const tree = treeText(folder.path).replace(/^== \/user-data.*\n[^]*?(?=^== |$(?![^]))/m, '');
+  using dir = temporaryFolder();
+  const file = put(dir.path, 'user-data', text);
+  const root = join(dir.path, 'root');
+  const result = await run(buildArgs(file, root), { COREOS_PRIVATE_IPV4: '10.9.8.7' });
+  const tree = treeText(dir.path).replace(/^== \/user-data.*\n[^]*?(?=^== |$(?![^]))/m, '');
   return { ...result, tree };
 }
 
-const validate = (file: string): string[] => ['-validate', '-from-file', file];
-const apply = (file: string, root: string): string[] => ['-from-file', file, '-root', root];
+const validateArgs = (file: string): string[] => ['-validate', '-from-file', file];
+const applyArgs = (file: string, root: string): string[] => ['-from-file', file, '-root', root];
 
 describe('command line', () => {
   it.each([
@@ -42,8 +42,8 @@ describe('command line', () => {
     [['-from-file=x', '-rules=2'], 2, '', 'invalid value "2" for -rules: 1.9.3 or 1.14\n'],
     [['-h'], 0, '', 'Usage of coreos-cloudinit:'],
     [['-from-file=/nonexistent/x', '-validate'], 1, '', 'Failed fetching user-data: ENOENT'],
-  ])('handles %j and exits with %d', async (words, code, stdout, stderr) => {
-    const result = await run(words);
+  ])('handles %j and exits with %d', async (args, code, stdout, stderr) => {
+    const result = await run(args);
 
     expect(result.code).toBe(code);
     expect(result.stdout.startsWith(stdout) && (stdout !== '' || result.stdout === '')).toBe(true);
@@ -55,7 +55,7 @@ describe('-validate', () => {
   it.each(['central', 'worker', 'core-01'])(
     'reports nothing for examples/article/%s.yaml',
     async (name) => {
-      expect(await run(['--validate', `--from-file=${article}/${name}.yaml`])).toEqual({
+      expect(await run(['--validate', `--from-file=${articleDir}/${name}.yaml`])).toEqual({
         code: 0,
         stdout: '',
         stderr: '',
@@ -64,7 +64,7 @@ describe('-validate', () => {
   );
 
   it("prints findings in the original's format, and fails on any finding", async () => {
-    const { code, stderr } = await withFile(
+    const { code, stderr } = await runWithUserData(
       '#cloud-config\ncoreos:\n  write-files: []\n',
       (file) => ['-validate', '-ignore-failure', `-from-file=${file}`],
     );
@@ -80,8 +80,11 @@ describe('-validate', () => {
   it("adds the original's line 0 warning to a syntax error in the reference report only", async () => {
     const text = '#cloud-config\nhostname: a: b\n';
 
-    const reference = await withFile(text, (file) => [...validate(file), '-report=reference']);
-    const pretty = await withFile(text, (file) => [...validate(file), '-report=pretty']);
+    const reference = await runWithUserData(text, (file) => [
+      ...validateArgs(file),
+      '-report=reference',
+    ]);
+    const pretty = await runWithUserData(text, (file) => [...validateArgs(file), '-report=pretty']);
 
     expect(reference.stderr).toBe(
       'line 0: warning: incorrect type for "" (want struct)\n' +
@@ -93,17 +96,20 @@ describe('-validate', () => {
   });
 
   it('collapses more than 20 identical findings in the pretty report, and lists their lines', async () => {
-    const pretty = async (count: number): Promise<string> => {
+    const prettyReport = async (count: number): Promise<string> => {
       const users = `${'  - name: a\n    shel: b\n'.repeat(count)}    sudo: c\n`;
       const text = `#cloud-config\nshel: a\nusers:\n${users}`;
-      const { stderr } = await withFile(text, (file) => [...validate(file), '-report=pretty']);
+      const { stderr } = await runWithUserData(text, (file) => [
+        ...validateArgs(file),
+        '-report=pretty',
+      ]);
       return stderr.replace(/^\/.*(?=user-data)/gm, '');
     };
-    const [some, many] = [await pretty(20), await pretty(21)];
+    const [atLimit, aboveLimit] = [await prettyReport(20), await prettyReport(21)];
 
-    expect(some.match(/\^{4} did you mean shell\?/g)).toHaveLength(20);
-    const lines = Array.from({ length: 20 }, (_, i) => 7 + 2 * i).join(', ');
-    expect(many).toBe(
+    expect(atLimit.match(/\^{4} did you mean shell\?/g)).toHaveLength(20);
+    const lineNumbers = Array.from({ length: 20 }, (_, i) => 7 + 2 * i).join(', ');
+    expect(aboveLimit).toBe(
       // The top-level key has a different hint, so it is not grouped with the others.
       'user-data:2:1  warning: unrecognized key "shel"\n' +
         '  1 | #cloud-config\n' +
@@ -113,7 +119,7 @@ describe('-validate', () => {
         '  4 |   - name: a\n' +
         '  5 |     shel: b\n' +
         '    |     ^^^^ did you mean shell?\n' +
-        `  20 more like this on lines ${lines}\n` +
+        `  20 more like this on lines ${lineNumbers}\n` +
         'user-data:46:5  warning: unrecognized key "sudo"\n' +
         '  45 |     shel: b\n' +
         '  46 |     sudo: c\n' +
@@ -124,26 +130,29 @@ describe('-validate', () => {
   it('applies the rules of release 1.14 with -rules=1.14', async () => {
     const text = '#cloud-config\ncoreos:\n  etcd2:\n    name: a\n';
 
-    const usual = await withFile(text, validate);
-    const last = await withFile(text, (file) => [...validate(file), '-rules=1.14']);
+    const defaultRules = await runWithUserData(text, validateArgs);
+    const finalRules = await runWithUserData(text, (file) => [
+      ...validateArgs(file),
+      '-rules=1.14',
+    ]);
 
-    expect([usual.code, usual.stderr]).toEqual([0, '']);
-    expect([last.code, last.stderr]).toEqual([
+    expect([defaultRules.code, defaultRules.stderr]).toEqual([0, '']);
+    expect([finalRules.code, finalRules.stderr]).toEqual([
       1,
       'line 3: warning: deprecated key "etcd2" (etcd2 is no longer shipped in Container Linux)\n',
     ]);
   });
 
   it('decompresses gzip before validating', async () => {
-    const packed = gzipSync('#cloud-config\nhostnam: a\n');
-    const { code, stderr } = await withFile(packed, validate);
+    const gzipped = gzipSync('#cloud-config\nhostnam: a\n');
+    const { code, stderr } = await runWithUserData(gzipped, validateArgs);
 
     expect(stderr).toBe('line 2: warning: unrecognized key "hostnam"\n');
     expect(code).toBe(1);
   });
 
   it('fails on corrupt gzip data', async () => {
-    const { code, stderr } = await withFile(Buffer.from([0x1f, 0x8b, 0]), validate);
+    const { code, stderr } = await runWithUserData(Buffer.from([0x1f, 0x8b, 0]), validateArgs);
 
     expect(stderr).toContain('Failed decompressing user-data from datasource: ');
     expect(code).toBe(1);
@@ -158,11 +167,11 @@ describe('file encodings', () => {
     ['UTF-16 encoding', Buffer.from(`\uFEFF${text}`, 'utf16le')],
     ['CR line endings', Buffer.from(text.replaceAll('\n', '\r'))],
     ['a leading document marker', Buffer.from(`---\n${text}`)],
-    ['gzipped UTF-16 and CRLF line endings', gzipSync(utf16OfWindows(text))],
+    ['gzipped UTF-16 and CRLF line endings', gzipSync(toWindowsUtf16(text))],
   ])('applies a file with %s like a plain file', async (_, bytes) => {
-    const clean = await withFile(text, apply);
+    const clean = await runWithUserData(text, applyArgs);
 
-    const result = await withFile(bytes, apply);
+    const result = await runWithUserData(bytes, applyArgs);
 
     expect(clean.tree).toContain('== /root/m 644\nGrüße');
     expect(result).toEqual(clean);
@@ -171,36 +180,36 @@ describe('file encodings', () => {
   it('rejects Latin-1 with the position of the invalid byte, and writes nothing', async () => {
     const bytes = Buffer.from(text, 'latin1');
 
-    const validated = await withFile(bytes, validate);
-    const applied = await withFile(bytes, apply);
+    const validated = await runWithUserData(bytes, validateArgs);
+    const applied = await runWithUserData(bytes, applyArgs);
 
-    const why =
+    const expectedError =
       /^\S+\/user-data: line 5, column 17: the byte 0xFC is not valid UTF-8\. Save the file/;
     expect([validated.stderr, applied.stderr]).toEqual([
-      expect.stringMatching(why),
-      expect.stringMatching(why),
+      expect.stringMatching(expectedError),
+      expect.stringMatching(expectedError),
     ]);
     expect([validated.code, applied.code, applied.tree]).toEqual([1, 1, '']);
   });
 });
 
-function utf16OfWindows(text: string): Buffer {
+function toWindowsUtf16(text: string): Buffer {
   return Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le');
 }
 
 describe('applying user-data', () => {
   it('stores SSH keys under the name given by -ssh-key-name', async () => {
-    const { tree } = await withFile('#cloud-config\nssh_authorized_keys: [k]\n', (file, root) => [
-      ...apply(file, root),
-      '-ssh-key-name=mine',
-    ]);
+    const { tree } = await runWithUserData(
+      '#cloud-config\nssh_authorized_keys: [k]\n',
+      (file, root) => [...applyArgs(file, root), '-ssh-key-name=mine'],
+    );
 
     expect(tree).toContain('/home/core/.ssh/authorized_keys.d/mine 600\nk\n');
   });
 
   it('substitutes addresses, and warns about variables without a value', async () => {
     const text = '#cloud-config\nhostname: a-$private_ipv4-$public_ipv4\n';
-    const { stderr, tree } = await withFile(text, apply);
+    const { stderr, tree } = await runWithUserData(text, applyArgs);
 
     expect(tree).toContain('/etc/hostname 644\na-10.9.8.7-\n');
     expect(stderr).toContain(
@@ -225,8 +234,11 @@ describe('applying user-data', () => {
     ['', [], 0, ''],
   ])(
     'handles the user-data %j with the flags %j and exits with %d',
-    async (text, words, code, stdout) => {
-      const result = await withFile(text, (file, root) => [...words, ...apply(file, root)]);
+    async (text, args, code, stdout) => {
+      const result = await runWithUserData(text, (file, root) => [
+        ...args,
+        ...applyArgs(file, root),
+      ]);
 
       expect(result.code).toBe(code);
       expect(result.stdout.startsWith(stdout) && (stdout !== '' || result.stdout === '')).toBe(
@@ -237,18 +249,21 @@ describe('applying user-data', () => {
   );
 
   it('refuses to change a machine that is not a CoreOS node', async () => {
-    const { code, stderr } = await withFile('#cloud-config\n', (file) => ['-from-file', file]);
+    const { code, stderr } = await runWithUserData('#cloud-config\n', (file) => [
+      '-from-file',
+      file,
+    ]);
 
     expect(stderr).toContain('specify a directory with -root=DIR');
     expect(code).toBe(1);
   });
 
   it('applies all valid items, logs the failures, and exits with 1', async () => {
-    const { code, stderr, tree } = await withFile(
+    const { code, stderr, tree } = await runWithUserData(
       '#cloud-config\nusers:\n  - {name: b, groups: [nope], ssh-authorized-keys: [k]}\n' +
         '  - {name: c}\nwrite_files:\n  - {path: /f, content: "x\\n"}\n  - {path: /f/a}\n' +
         '  - {path: /g, content: "y\\n"}\nmanage_etc_hosts: true\n',
-      apply,
+      applyArgs,
     );
 
     expect(code).toBe(1);
@@ -263,7 +278,10 @@ describe('applying user-data', () => {
   });
 
   it('prints findings and still applies the config', async () => {
-    const { code, stderr, tree } = await withFile('#cloud-config\nbogus: 1\nhostname: a\n', apply);
+    const { code, stderr, tree } = await runWithUserData(
+      '#cloud-config\nbogus: 1\nhostname: a\n',
+      applyArgs,
+    );
 
     expect(code).toBe(0);
     expect(stderr).toContain('line 2: warning: unrecognized key "bogus"\n');
@@ -272,39 +290,39 @@ describe('applying user-data', () => {
 });
 
 it('produces the same output and exit codes in the built binary as in-process', async () => {
-  using folder = temporaryFolder();
+  using dir = temporaryFolder();
   const text = '#cloud-config\nhostname: a-$private_ipv4\nbogus: 1\n';
-  const file = put(folder.path, 'user-data', text);
+  const file = put(dir.path, 'user-data', text);
   // The report for this file is larger than a pipe buffer.
   const keys = Array.from({ length: 10_000 }, (_, i) => `bogus-${i}: 1\n`);
-  const wrong = put(folder.path, 'wrong', `#cloud-config\n${keys.join('')}`);
+  const invalidFile = put(dir.path, 'wrong', `#cloud-config\n${keys.join('')}`);
   const environment = { PATH: '/usr/bin:/bin', COREOS_PRIVATE_IPV4: '10.9.8.7' };
-  const lines = (root: string): string[][] => [
+  const commandLines = (root: string): string[][] => [
     ['-version'],
     ['-nonsense'],
-    ['-validate', '-from-file', wrong],
-    ['-from-file', file, '-root', join(folder.path, root)],
+    ['-validate', '-from-file', invalidFile],
+    ['-from-file', file, '-root', join(dir.path, root)],
   ];
 
-  const built = lines('built').map((words): Result => {
+  const built = commandLines('built').map((args): Result => {
     const options = { encoding: 'utf8', env: environment } as const;
-    const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...words], options);
+    const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], options);
     return { code: status, stdout, stderr };
   });
-  const here: Result[] = [];
-  for (const words of lines('here')) here.push(await run(words, environment));
+  const inProcess: Result[] = [];
+  for (const args of commandLines('here')) inProcess.push(await run(args, environment));
 
-  expect(built).toEqual(here);
-  expect(treeText(join(folder.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
+  expect(built).toEqual(inProcess);
+  expect(treeText(join(dir.path, 'built'))).toContain('/etc/hostname 644\na-10.9.8.7\n');
 });
 
-it.each(['reference', 'pretty'])('escapes control characters in the %s report', async (form) => {
-  using folder = temporaryFolder();
+it.each(['reference', 'pretty'])('escapes control characters in the %s report', async (format) => {
+  using dir = temporaryFolder();
   const body = 'hostname: "a\\e[2J\\nb"\n"\\e]0;title\\a": 1\n';
-  const file = put(folder.path, 'user-data', `#cloud-config\n${body}`);
+  const file = put(dir.path, 'user-data', `#cloud-config\n${body}`);
 
-  const root = `-root=${join(folder.path, 'root')}`;
-  const { stderr } = await run([`-from-file=${file}`, root, `-report=${form}`]);
+  const root = `-root=${join(dir.path, 'root')}`;
+  const { stderr } = await run([`-from-file=${file}`, root, `-report=${format}`]);
 
   expect(stderr).toContain('unrecognized key "\\u001b]0;title\\u0007"\n');
   expect(stderr).toContain('Set hostname to a\\u001b[2J\\u000ab\n');

@@ -8,16 +8,16 @@ import { expect, it } from 'vitest';
 import { checkUserData } from '../src/check/check.js';
 import { sarifReport } from '../src/check/sarif.js';
 
-const load = createRequire(import.meta.url);
-const folder = join(import.meta.dirname, 'corpus');
-const files = readdirSync(folder)
+const requireJson = createRequire(import.meta.url);
+const corpusDir = join(import.meta.dirname, 'corpus');
+const files = readdirSync(corpusDir)
   .filter((name) => name.endsWith('.yaml'))
-  .map((file) => ({ file, check: checkUserData(readFileSync(join(folder, file), 'utf8')) }));
+  .map((file) => ({ file, check: checkUserData(readFileSync(join(corpusDir, file), 'utf8')) }));
 
 it('conforms to the SARIF 2.1.0 schema', () => {
   const ajv = new Ajv({ schemaId: 'auto' });
-  ajv.addMetaSchema(load('ajv/lib/refs/json-schema-draft-04.json') as object);
-  const schema = load('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
+  ajv.addMetaSchema(requireJson('ajv/lib/refs/json-schema-draft-04.json') as object);
+  const schema = requireJson('@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json') as object;
 
   ajv.validate(schema, sarifReport(files, '1.2.3'));
 

@@ -9,12 +9,12 @@ import { parseUserData } from '../src/check/parse.js';
 import type { UserData } from '../src/check/parse.js';
 import { readUserData } from '../src/read/user-data.js';
 
-const texts = ['article', 'recipes'].flatMap((name) => {
-  const folder = join(import.meta.dirname, '../../../examples', name);
-  return readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
+const exampleTexts = ['article', 'recipes'].flatMap((name) => {
+  const dir = join(import.meta.dirname, '../../../examples', name);
+  return readdirSync(dir).map((file) => readFileSync(join(dir, file), 'utf8'));
 });
 /** A config with a finding, advice, file content that ends in a code fence, and multibyte characters. */
-const odd = `#cloud-config
+const trickyConfig = `#cloud-config
 hostnam: grüße
 write_files:
   - path: /README.md
@@ -38,75 +38,75 @@ function parse(bytes: Buffer): UserData {
  * Returns the parse result with its line numbers reduced by `lineOffset`, and without the warnings
  * about CoreOS compatibility.
  */
-function meaning(data: UserData, down = 0): unknown {
+function normalize(data: UserData, lineOffset = 0): unknown {
   if (data.kind !== 'cloud-config') return data;
-  const moved = (key: string, value: unknown): unknown => {
+  const shiftLines = (key: string, value: unknown): unknown => {
     if (value instanceof Map) {
-      return [...(value as ReadonlyMap<string, unknown>)].map(([name, one]) => [
+      return [...(value as ReadonlyMap<string, unknown>)].map(([name, entry]) => [
         name,
-        key === 'lines' ? moved('line', one) : one,
+        key === 'lines' ? shiftLines('line', entry) : entry,
       ]);
     }
     const isLine = /^(?:line|referenceLine)$/.test(key) && typeof value === 'number' && value > 0;
-    return isLine ? value - down : value;
+    return isLine ? value - lineOffset : value;
   };
   const advice = data.advice.filter(({ message }) => !message.startsWith('CoreOS '));
-  return JSON.parse(JSON.stringify({ ...data, advice }, moved));
+  return JSON.parse(JSON.stringify({ ...data, advice }, shiftLines));
 }
 
-const examples = [...texts, odd].map((text) => ({
+const examples = [...exampleTexts, trickyConfig].map((text) => ({
   text,
-  clean: meaning(parse(Buffer.from(text))),
+  clean: normalize(parse(Buffer.from(text))),
 }));
 
-type Way = {
+type FileFormat = {
   readonly name: string;
   readonly save: (text: string) => string | Buffer;
   readonly down?: number;
   readonly note?: string;
 };
 
-const lines = (end: string) => (text: string) => text.replaceAll('\n', end);
+const withLineEnding = (lineEnding: string) => (text: string) => text.replaceAll('\n', lineEnding);
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
-const header = 'CoreOS requires #cloud-config';
+const headerWarning = 'CoreOS requires #cloud-config';
 
-const ways: readonly Way[] = [
+const formats: readonly FileFormat[] = [
   { name: 'a byte-order mark', save: (text) => `\uFEFF${text}`, note: 'with a byte-order mark' },
   { name: 'UTF-16', save: (text) => utf16(`\uFEFF${text}`), note: 'rejects UTF-16' },
   { name: 'big-endian UTF-16', save: (text) => utf16(text).swap16(), note: 'rejects UTF-16' },
-  { name: 'CRLF line endings', save: lines('\r\n') },
-  { name: 'CR line endings', save: lines('\r'), note: 'rejects CR line endings' },
+  { name: 'CRLF line endings', save: withLineEnding('\r\n') },
+  { name: 'CR line endings', save: withLineEnding('\r'), note: 'rejects CR line endings' },
   {
     name: 'mixed line endings',
     // Leave the first of two consecutive newlines alone, because CR followed by LF would be read as
     // a single CRLF.
     save: (text) =>
-      text.replace(/\n(?!\n)/g, (_, at: number) => ['\n', '\r\n', '\r'][at % 3] ?? ''),
+      text.replace(/\n(?!\n)/g, (_, offset: number) => ['\n', '\r\n', '\r'][offset % 3] ?? ''),
   },
   { name: 'whitespace after the header', save: (text) => text.replace('\n', ' \t\u00a0\n') },
   {
     name: 'a leading document marker',
     save: (text) => `---\n${text}`,
     down: 1,
-    note: `${header} on the first line, before this document marker`,
+    note: `${headerWarning} on the first line, before this document marker`,
   },
   {
     name: 'leading empty lines',
     save: (text) => `\n  \n${text}`,
     down: 2,
-    note: `${header} on the first line, before this empty line`,
+    note: `${headerWarning} on the first line, before this empty line`,
   },
   {
     name: 'leading comments',
     save: (text) => `# grün --- \n##\n#\n${text}`,
     down: 3,
-    note: `${header} on the first line, before this comment`,
+    note: `${headerWarning} on the first line, before this comment`,
   },
   {
     name: 'a code fence',
     save: (text) => `\`\`\`\n${text}\`\`\`\n\n`,
     down: 1,
-    note: `${header} on the first line, before this code fence`,
+    note: `${headerWarning} on the first line, before this code fence`,
   },
   {
     name: 'a code fence that names a language',
@@ -123,18 +123,21 @@ const ways: readonly Way[] = [
 ];
 
 describe('cloud-config file formats', () => {
-  it.each(ways)('parses a file with $name like the plain file', ({ save, down = 0, note }) => {
-    for (const { text, clean } of examples) {
-      const saved = parse(Buffer.from(save(text)));
+  it.each(formats)(
+    'parses a file with $name like the plain file',
+    ({ save: encode, down: lineOffset = 0, note }) => {
+      for (const { text, clean: expected } of examples) {
+        const parsed = parse(Buffer.from(encode(text)));
 
-      expect(meaning(saved, down)).toEqual(clean);
-      const notes = saved.kind === 'cloud-config' ? saved.advice : [];
-      const found = notes.filter(({ message }) => message.startsWith('CoreOS '));
-      expect(found.map(({ message }) => message)).toEqual(
-        note === undefined ? [] : [expect.stringContaining(note)],
-      );
-    }
-  });
+        expect(normalize(parsed, lineOffset)).toEqual(expected);
+        const advice = parsed.kind === 'cloud-config' ? parsed.advice : [];
+        const coreosWarnings = advice.filter(({ message }) => message.startsWith('CoreOS '));
+        expect(coreosWarnings.map(({ message }) => message)).toEqual(
+          note === undefined ? [] : [expect.stringContaining(note)],
+        );
+      }
+    },
+  );
 
   it('keeps the positions in a file that is indented as a whole', () => {
     const data = parseUserData('  #cloud-config\n  hostnam: a\n  users: []\n');
@@ -142,7 +145,7 @@ describe('cloud-config file formats', () => {
     expect(data).toMatchObject({
       kind: 'cloud-config',
       findings: [{ line: 2, column: 3 }],
-      advice: [{ line: 1, message: `${header} without indentation` }],
+      advice: [{ line: 1, message: `${headerWarning} without indentation` }],
     });
   });
 
@@ -153,14 +156,16 @@ describe('cloud-config file formats', () => {
           maxLength: 30,
         }),
         fc.constantFrom(
-          ...ways.filter(({ name, down = 0 }) => !name.includes('fence') && down === 0),
+          ...formats.filter(
+            ({ name, down: lineOffset = 0 }) => !name.includes('fence') && lineOffset === 0,
+          ),
         ),
-        (pieces, { save }) => {
-          const text = `#cloud-config\n${pieces.join('')}\n`;
+        (tokens, { save: encode }) => {
+          const text = `#cloud-config\n${tokens.join('')}\n`;
 
-          const saved = parse(Buffer.from(save(text)));
+          const parsed = parse(Buffer.from(encode(text)));
 
-          expect(meaning(saved)).toEqual(meaning(parse(Buffer.from(text))));
+          expect(normalize(parsed)).toEqual(normalize(parse(Buffer.from(text))));
         },
       ),
     );

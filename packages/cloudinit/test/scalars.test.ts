@@ -61,7 +61,7 @@ describe('resolvePlainScalar', () => {
 });
 
 describe('scalars in a document', () => {
-  function valueOf(yaml: string): unknown {
+  function parseValue(yaml: string): unknown {
     const result = readTree(`a: ${yaml}\n`);
     if (!result.ok || result.root.kind !== 'map') throw new Error('the document is not a map');
     const value = result.root.entries[0]!.value;
@@ -81,7 +81,7 @@ describe('scalars in a document', () => {
     ['"a\\tb"', ['string', 'a\tb']],
     ['|\n  two\n  lines', ['string', 'two\nlines\n']],
     ['>-\n  two\n  lines', ['string', 'two lines']],
-  ])('parses %s as %j', (yaml, wanted) => {
-    expect(valueOf(yaml)).toEqual(wanted);
+  ])('parses %s as %j', (yaml, expected) => {
+    expect(parseValue(yaml)).toEqual(expected);
   });
 });

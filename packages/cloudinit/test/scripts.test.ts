@@ -10,15 +10,15 @@ const environment = { COREOS_PRIVATE_IPV4: '10.0.0.1' };
 
 describe('scripts on a machine', () => {
   it('stores the script, starts it as a unit, and records the unit name in the workspace', async () => {
-    using folder = temporaryFolder();
-    const file = put(folder.path, 'user-data', script);
-    mkdirSync(join(folder.path, 'usr/share/coreos'), { recursive: true });
-    const machine = machineAt(folder.path);
+    using dir = temporaryFolder();
+    const file = put(dir.path, 'user-data', script);
+    mkdirSync(join(dir.path, 'usr/share/coreos'), { recursive: true });
+    const machine = machineAt(dir.path);
 
     const { code, stderr } = await runProgram([`-from-file=${file}`], environment, machine);
 
     expect(code).toBe(0);
-    const unit = textOf(folder.path, 'var/lib/coreos-cloudinit/scripts/unit-name');
+    const unit = textOf(dir.path, 'var/lib/coreos-cloudinit/scripts/unit-name');
     expect(unit).toMatch(/^coreos-cloudinit-\d+\.service$/);
     expect(stderr).toContain(`Creating transient systemd unit '${unit}'\n`);
     expect(machine.ran).toHaveLength(1);
@@ -26,36 +26,36 @@ describe('scripts on a machine', () => {
       /^systemd-run --unit=(?:\S+) --description=Unit .* \/bin\/bash (\S+)$/.exec(
         machine.ran[0]!,
       ) ?? [];
-    expect(textOf(folder.path, path)).toBe('#!/bin/sh\necho 10.0.0.1 >/run/address\n');
+    expect(textOf(dir.path, path)).toBe('#!/bin/sh\necho 10.0.0.1 >/run/address\n');
   });
 
   it('exits with 1 if systemd cannot start the script, but still records the unit name', async () => {
-    using folder = temporaryFolder();
-    const file = put(folder.path, 'user-data', script);
-    mkdirSync(join(folder.path, 'usr/share/coreos'), { recursive: true });
+    using dir = temporaryFolder();
+    const file = put(dir.path, 'user-data', script);
+    mkdirSync(join(dir.path, 'usr/share/coreos'), { recursive: true });
     const output = 'Failed to connect to bus: No such file or directory\n';
-    const machine = machineAt(folder.path, () => ({ code: 1, output }));
+    const machine = machineAt(dir.path, () => ({ code: 1, output }));
 
-    const words = [`-from-file=${file}`, '-workspace=/srv/w', '-ignore-failure'];
-    const { code, stderr } = await runProgram(words, {}, machine);
+    const args = [`-from-file=${file}`, '-workspace=/srv/w', '-ignore-failure'];
+    const { code, stderr } = await runProgram(args, {}, machine);
 
     expect(code).toBe(1);
     expect(stderr).toMatch(
       /Failed to run script: starting coreos-cloudinit-\d+\.service failed: Failed to/,
     );
-    expect(treeText(folder.path)).toContain('/srv/w/scripts/unit-name 644\ncoreos-cloudinit-');
+    expect(treeText(dir.path)).toContain('/srv/w/scripts/unit-name 644\ncoreos-cloudinit-');
   });
 });
 
 it('stores a script under -root, and logs how to run it', async () => {
-  using folder = temporaryFolder();
-  const file = put(folder.path, 'user-data', script);
-  const root = join(folder.path, 'root');
-  const words = [`-from-file=${file}`, `-root=${root}`];
+  using dir = temporaryFolder();
+  const file = put(dir.path, 'user-data', script);
+  const root = join(dir.path, 'root');
+  const args = [`-from-file=${file}`, `-root=${root}`];
 
-  const { code, stderr } = await runProgram(words, environment);
+  const { code, stderr } = await runProgram(args, environment);
   const tree = treeText(root);
-  await runProgram(words, environment);
+  await runProgram(args, environment);
 
   expect(code).toBe(0);
   const [, path = ''] =

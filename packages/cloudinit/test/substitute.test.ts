@@ -17,8 +17,8 @@ describe('substitution', () => {
     // identical variables is not replaced.
     ['$public_ipv4$public_ipv4', '1.2.3.4$public_ipv4'],
     ['$public_ipv4$private_ipv4', '1.2.3.410.0.0.1'],
-  ])('turns %j into %j', (text, wanted) => {
-    expect(substitute(text, addresses)).toBe(wanted);
+  ])('turns %j into %j', (text, expected) => {
+    expect(substitute(text, addresses)).toBe(expected);
   });
 
   it('inserts an address literally, even if it contains replacement patterns', () => {

@@ -4,12 +4,12 @@ import { renderPretty } from '../src/check/findings.js';
 import { renderReference } from '../src/check/reference.js';
 
 /** Returns the findings for a cloud-config body in the original's format. */
-function reference(body: string): string[] {
+function referenceFindings(body: string): string[] {
   return parseUserData(`#cloud-config\n${body}`).findings.map(renderReference);
 }
 
 /** Returns the findings for a cloud-config body with their exact positions. */
-function exact(body: string): string[] {
+function exactFindings(body: string): string[] {
   return parseUserData(`#cloud-config\n${body}`).findings.map(
     ({ line, column, severity, message }) => `${line}:${column} ${severity} ${message}`,
   );
@@ -46,9 +46,9 @@ describe('syntax errors', () => {
       '2:2',
       'line 1: error: invalid map key: map[interface {}]interface {}{"x":interface {}(nil)}',
     ],
-  ])("reports the exact position and the original's line for %j", (body, place, line) => {
-    expect(reference(body)).toEqual([line]);
-    expect(exact(body)[0]).toMatch(new RegExp(`^${place} `));
+  ])("reports the exact position and the original's line for %j", (body, position, line) => {
+    expect(referenceFindings(body)).toEqual([line]);
+    expect(exactFindings(body)[0]).toMatch(new RegExp(`^${position} `));
   });
 });
 
@@ -64,7 +64,7 @@ describe('findings about keys', () => {
     ['coreos:\n  fleet:\n    token_limit: 1.5\n', 4, 'token_limit', 'int'],
     ['coreos:\n  units:\n  - enable: "true"\n', 4, 'enable', 'bool'],
   ])('reports a type error in %j on line %i: %s must be %s', (body, line, key, type) => {
-    expect(reference(body)).toEqual([
+    expect(referenceFindings(body)).toEqual([
       `line ${line}: warning: incorrect type for "${key}" (want ${type})`,
     ]);
   });
@@ -104,13 +104,13 @@ describe('findings about keys', () => {
         'peer_trusted_ca_file and peer_client_cert_auth)',
     ],
   ])('validates %j and reports %s', (body, line) => {
-    expect(reference(body)).toEqual([line]);
+    expect(referenceFindings(body)).toEqual([line]);
   });
 
   it('reports an unknown encoding twice, as the original does', () => {
     const body = 'write_files:\n  - path: /a\n    content: x\n    encoding: rot13\n';
 
-    expect(reference(body)).toEqual([
+    expect(referenceFindings(body)).toEqual([
       'line 4: error: content cannot be decoded as "rot13"',
       'line 5: error: invalid value rot13',
     ]);
@@ -121,12 +121,12 @@ describe('findings about keys', () => {
       'coreos: {update: {reboot-strategy: bad}}\nusers:\n  - name: a\n    groups: [x]\n' +
       '  -   shel: /bin/sh\n"hostnam": x\n';
 
-    expect(exact(body)).toEqual([
+    expect(exactFindings(body)).toEqual([
       '2:19 error invalid value bad',
       '6:7 warning unrecognized key "shel"',
       '7:1 warning unrecognized key "hostnam"',
     ]);
-    expect(reference(body).map((line) => line.split(':')[0])).toEqual([
+    expect(referenceFindings(body).map((line) => line.split(':')[0])).toEqual([
       'line 0',
       'line 0',
       'line 0',
@@ -136,7 +136,7 @@ describe('findings about keys', () => {
   it('validates every occurrence of a duplicate key', () => {
     const body = 'coreos:\n  etcdd: 1\ncoreos:\n  flanel: 1\n';
 
-    expect(exact(body)).toEqual([
+    expect(exactFindings(body)).toEqual([
       '3:3 warning unrecognized key "etcdd"',
       '5:3 warning unrecognized key "flanel"',
     ]);
@@ -159,7 +159,7 @@ describe('valid configs', () => {
     'a: &x {hostname: b}\n'.replace('a:', 'coreos: {}\nhostname: x #'),
     'hostname: a\n---\nnonsense: [\n',
   ])('reports no findings for %j', (body) => {
-    expect(reference(body)).toEqual([]);
+    expect(referenceFindings(body)).toEqual([]);
   });
 });
 

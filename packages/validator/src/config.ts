@@ -15,8 +15,8 @@ export const helpText = `usage: cloud-config-validator [flags]
 `;
 
 /** Returns undefined for --help. Throws a ClusterError (E_USAGE) for invalid arguments. */
-export function readConfig(words: readonly string[]): ValidatorOptions | undefined {
-  const values = parse(words);
+export function readConfig(args: readonly string[]): ValidatorOptions | undefined {
+  const values = parseFlags(args);
   if (values.help === true) return undefined;
   return {
     host: values.host ?? '0.0.0.0',
@@ -31,10 +31,10 @@ export function readPort(text: string): number {
   throw new ClusterError('E_USAGE', `--port ${text} is not a valid port: use a number up to 65535`);
 }
 
-function parse(words: readonly string[]) {
+function parseFlags(args: readonly string[]) {
   try {
     return parseArgs({
-      args: [...words],
+      args: [...args],
       options: {
         host: { type: 'string' },
         port: { type: 'string' },

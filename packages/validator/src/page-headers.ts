@@ -11,7 +11,7 @@ export const commonHeaders = {
 /** Returns the Content-Security-Policy for a page built by tools/bundle-page.js. */
 export function pagePolicy(
   page: { readonly scriptSource: string; readonly styleSource: string },
-  more: readonly string[] = [],
+  extraDirectives: readonly string[] = [],
 ): string {
   return [
     "default-src 'none'",
@@ -24,6 +24,6 @@ export function pagePolicy(
     "frame-ancestors 'self'",
     "require-trusted-types-for 'script'",
     "trusted-types 'none'",
-    ...more,
+    ...extraDirectives,
   ].join('; ');
 }

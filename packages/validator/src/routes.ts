@@ -28,8 +28,8 @@ export type ValidatorRoutesOptions = {
   readonly names?: readonly string[];
 };
 
-const checkMsMax = 5_000;
-const tookLong = `validation timed out after ${checkMsMax / 1_000} s`;
+const checkTimeoutMs = 5_000;
+const timeoutMessage = `validation timed out after ${checkTimeoutMs / 1_000} s`;
 
 const policy = pagePolicy(page);
 
@@ -39,15 +39,17 @@ export function validatorRoutes(
   done: () => void,
 ): void {
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, end) => end(null, body));
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, callback) =>
+    callback(null, body),
+  );
   app.addHook('onRequest', async (request, reply) => {
     reply.headers(commonHeaders);
-    const refusal = names && refusalOfVisit(request.headers, names);
-    if (refusal !== undefined) await refuse(reply, 403, refusal);
+    const rejection = names && refusalOfVisit(request.headers, names);
+    if (rejection !== undefined) await sendError(reply, 403, rejection);
   });
   app.setErrorHandler((error: FastifyError, _request, reply) => {
     const code = isUnreadable(error) ? 400 : (error.statusCode ?? 500);
-    return refuse(reply, code, code === 413 ? tooLong : error.message);
+    return sendError(reply, code, code === 413 ? tooLong : error.message);
   });
 
   app.get('/', { prefixTrailingSlash: 'slash' }, (_request, reply) =>
@@ -58,20 +60,20 @@ export function validatorRoutes(
   );
   app.get('/health', () => ({ result: null }));
   app.post('/check', { bodyLimit: textBytesMax }, (request, reply) => {
-    const answer = withinTime(checkMsMax, () => checkText(bytesOf(request.body)));
-    return answer ?? refuse(reply, 422, tookLong);
+    const response = withinTime(checkTimeoutMs, () => checkText(bodyToBuffer(request.body)));
+    return response ?? sendError(reply, 422, timeoutMessage);
   });
   app.put('/validate', { bodyLimit: textBytesMax }, (request, reply) => {
-    const answer = withinTime(checkMsMax, () => ({
-      result: referenceResult(bytesOf(request.body)),
+    const response = withinTime(checkTimeoutMs, () => ({
+      result: referenceResult(bodyToBuffer(request.body)),
     }));
-    return answer ?? refuse(reply, 422, tookLong);
+    return response ?? sendError(reply, 422, timeoutMessage);
   });
   done();
 }
 
 /** The message is repeated as a finding in `result`, so that scripts that only read findings also see it. */
-function refuse(reply: FastifyReply, code: number, message: string): FastifyReply {
+function sendError(reply: FastifyReply, code: number, message: string): FastifyReply {
   return reply.code(code).send({ message, result: [{ kind: 'error', line: 0, message }] });
 }
 
@@ -80,22 +82,22 @@ function isUnreadable(error: Error): boolean {
 }
 
 /** A request without a body yields an empty buffer. */
-function bytesOf(body: unknown): Buffer {
+function bodyToBuffer(body: unknown): Buffer {
   return Buffer.isBuffer(body) ? body : Buffer.alloc(0);
 }
 
-const file = 'cloud-config';
+const reportFileName = 'cloud-config';
 
 /** The page is not tied to a node, so address variables stay unsubstituted. */
-const unfilled = {};
+const noAddresses = {};
 
 /** Throws a CloudinitError or TextEncodingError if the bytes cannot be decoded as text. */
 function checkText(bytes: Buffer) {
   const { text, notes } = readUserData(bytes);
   const data = parseUserData(text, { notes });
   return {
-    ...checkReport([{ file, check: checkParsed(data, text) }]),
-    plan: data.kind === 'cloud-config' ? explainPlan(data.config, unfilled) : [],
+    ...checkReport([{ file: reportFileName, check: checkParsed(data, text) }]),
+    plan: data.kind === 'cloud-config' ? explainPlan(data.config, noAddresses) : [],
   } satisfies CheckAnswer;
 }
 

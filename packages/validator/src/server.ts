@@ -40,18 +40,18 @@ export async function startValidator(options: ValidatorOptions): Promise<Running
   try {
     await listen(app, host, port);
   } catch (error) {
-    const isTaken = systemErrorCode(error) === 'EADDRINUSE';
-    if (isTaken && options.port === undefined) {
+    const isPortInUse = systemErrorCode(error) === 'EADDRINUSE';
+    if (isPortInUse && options.port === undefined) {
       await app.close();
       return startValidator({ ...options, port: 0 });
     }
     await app.close();
-    throw cannotListen(`http://${bracketed(host)}:${port}`, isTaken, error);
+    throw listenError(`http://${bracketed(host)}:${port}`, isPortInUse, error);
   }
   const address: AddressInfo | string | undefined = app.addresses()[0];
-  const listening = typeof address === 'object' ? address.port : port;
+  const boundPort = typeof address === 'object' ? address.port : port;
   return {
-    url: `http://${bracketed(host)}:${listening}/`,
+    url: `http://${bracketed(host)}:${boundPort}/`,
     close: () => app.close(),
   };
 }
@@ -60,8 +60,8 @@ async function listen(app: FastifyInstance, host: string, port: number): Promise
   await app.listen({ host, port });
 }
 
-function cannotListen(url: string, isTaken: boolean, cause: unknown): ClusterError {
-  if (!isTaken) {
+function listenError(url: string, isPortInUse: boolean, cause: unknown): ClusterError {
+  if (!isPortInUse) {
     return new ClusterError('E_FAILED', `cannot listen on ${url}: ${errorMessage(cause)}`, {
       cause,
     });

@@ -1,19 +1,19 @@
 // Enforces a timeout on synchronous work that never yields to the event loop.
 import { Script } from 'node:vm';
 
-const call = new Script('work()');
+const script = new Script('work()');
 
 /**
  * Returns undefined if `work` timed out. It can be interrupted at any point, so it must not leave
  * shared state half updated.
  */
-export function withinTime<T extends object>(limitMs: number, work: () => T): T | undefined {
+export function withinTime<T extends object>(timeoutMs: number, work: () => T): T | undefined {
   let result: T | undefined;
-  const keep = (): void => {
+  const runAndStore = (): void => {
     result = work();
   };
   try {
-    call.runInNewContext({ work: keep }, { timeout: limitMs });
+    script.runInNewContext({ work: runAndStore }, { timeout: timeoutMs });
   } catch (error) {
     // The timeout error is created in the new context, so it is not an instance of our `Error`.
     const { code } = error as { readonly code?: unknown };

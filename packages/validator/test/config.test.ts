@@ -7,15 +7,15 @@ it('listens on all interfaces and port 8088 by default', () => {
 });
 
 it('parses --host, --port, --allow-host and --help', () => {
-  const words = ['--host=::', '--port', '80', '--allow-host', 'a.lan', '--allow-host', 'b.lan'];
+  const args = ['--host=::', '--port', '80', '--allow-host', 'a.lan', '--allow-host', 'b.lan'];
 
-  expect(readConfig(words)).toEqual({ host: '::', port: 80, names: ['a.lan', 'b.lan'] });
+  expect(readConfig(args)).toEqual({ host: '::', port: 80, names: ['a.lan', 'b.lan'] });
   expect(readConfig(['--help'])).toBeUndefined();
 });
 
 it.each([
   [['--port', '65536'], '--port 65536 is not a valid port: use a number up to 65535'],
   [['--prot', '80'], "Unknown option '--prot'"],
-])('rejects the arguments %j', (words, message) => {
-  expect(() => readConfig(words)).toThrow(expect.objectContaining({ code: 'E_USAGE', message }));
+])('rejects the arguments %j', (args, message) => {
+  expect(() => readConfig(args)).toThrow(expect.objectContaining({ code: 'E_USAGE', message }));
 });

@@ -11,17 +11,17 @@ describe.skipIf(!hasBrowser)('validator page', () => {
   let browser: Browser;
   let page: Page;
   /** Requests to other servers, console errors and uncaught exceptions. Every test expects none. */
-  const wrong: string[] = [];
+  const problems: string[] = [];
 
-  function watch(one: Page): void {
-    one.on('request', (request) => {
+  function recordProblems(targetPage: Page): void {
+    targetPage.on('request', (request) => {
       const url = request.url();
-      if (!url.startsWith(server.url) && !url.startsWith('data:')) wrong.push(url);
+      if (!url.startsWith(server.url) && !url.startsWith('data:')) problems.push(url);
     });
-    one.on('console', (message) => {
-      if (message.type() === 'error') wrong.push(message.text());
+    targetPage.on('console', (message) => {
+      if (message.type() === 'error') problems.push(message.text());
     });
-    one.on('pageerror', ({ message }) => wrong.push(message));
+    targetPage.on('pageerror', ({ message }) => problems.push(message));
   }
 
   beforeAll(async () => {
@@ -29,7 +29,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     browser = await startBrowser();
     const permissions = ['clipboard-read', 'clipboard-write'];
     page = await browser.newPage({ permissions });
-    watch(page);
+    recordProblems(page);
   });
   afterAll(async () => {
     await browser.close();
@@ -39,7 +39,7 @@ describe.skipIf(!hasBrowser)('validator page', () => {
     await page.goto(server.url);
   });
   afterEach(() => {
-    expect(wrong.splice(0)).toEqual([]);
+    expect(problems.splice(0)).toEqual([]);
   });
 
   const editor = () => page.getByRole('textbox', { name: 'Cloud-config' });
@@ -47,17 +47,17 @@ describe.skipIf(!hasBrowser)('validator page', () => {
   const finding = (name: string) =>
     page.getByRole('region', { name: 'Findings' }).getByRole('button', { name });
 
-  async function drop(name: string, content: string | readonly number[]) {
-    const data = await page.evaluateHandle(
+  async function dropFile(name: string, content: string | readonly number[]) {
+    const dataTransfer = await page.evaluateHandle(
       ({ name, content }) => {
         const transfer = new DataTransfer();
-        const part = typeof content === 'string' ? content : new Uint8Array(content);
-        transfer.items.add(new File([part], name));
+        const blobPart = typeof content === 'string' ? content : new Uint8Array(content);
+        transfer.items.add(new File([blobPart], name));
         return transfer;
       },
       { name, content },
     );
-    await page.dispatchEvent('body', 'drop', { dataTransfer: data });
+    await page.dispatchEvent('body', 'drop', { dataTransfer });
   }
 
   it('reports findings while typing, and selects the location of a clicked finding', async () => {
@@ -81,37 +81,37 @@ describe.skipIf(!hasBrowser)('validator page', () => {
 
   it('loads dropped files with undo, and rejects those that are not valid UTF-8 or UTF-16', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
-    await drop('n1.yaml', '#cloud-config\r\nhostnme: n1\r\n');
+    await dropFile('n1.yaml', '#cloud-config\r\nhostnme: n1\r\n');
     await finding('unrecognized key "hostnme"').waitFor();
     expect(await page.locator('#name').textContent()).toBe('n1.yaml');
 
     await page.keyboard.press('Control+z');
     expect(await editor().inputValue()).toBe('#cloud-config\nhostname: mine');
 
-    await drop('n1.gz', [0x1f, 0x8b, 0x08]);
+    await dropFile('n1.gz', [0x1f, 0x8b, 0x08]);
     await verdict('n1.gz is not valid UTF-8').waitFor();
-    await drop('old.yaml', [...Buffer.from('#cloud-config\nhostname: \u00fc', 'latin1')]);
+    await dropFile('old.yaml', [...Buffer.from('#cloud-config\nhostname: \u00fc', 'latin1')]);
     await verdict('old.yaml is not valid UTF-8 (line 2, column 11)').waitFor();
-    await drop('utf16.yaml', [...Buffer.from('\uFEFF#cloud-config\r\nhostnam: n1', 'utf16le')]);
+    await dropFile('utf16.yaml', [...Buffer.from('\uFEFF#cloud-config\r\nhostnam: n1', 'utf16le')]);
     await finding('unrecognized key "hostnam"').waitFor();
   });
 
   it('loads a long file, and restores the previous text on undo', async () => {
     await editor().fill('#cloud-config\nhostname: mine');
-    const long = `#cloud-config\n${'# a line\n'.repeat(3_000)}#${' '.repeat(90_000)}\nhostnme: n1\n`;
-    await drop('long.yaml', long);
+    const longText = `#cloud-config\n${'# a line\n'.repeat(3_000)}#${' '.repeat(90_000)}\nhostnme: n1\n`;
+    await dropFile('long.yaml', longText);
     await finding('unrecognized key "hostnme"').click();
     await page.keyboard.type('hostname');
     await verdict('no findings').waitFor();
     // The browser decides how many undo steps the typed text takes.
-    const seen: string[] = [];
-    while (seen.length < 12 && seen.at(-1) !== long) {
+    const undoStates: string[] = [];
+    while (undoStates.length < 12 && undoStates.at(-1) !== longText) {
       await page.keyboard.press('Control+z');
-      seen.push(await editor().inputValue());
+      undoStates.push(await editor().inputValue());
     }
     await page.keyboard.press('Control+z');
 
-    expect(seen.at(-1) === long, 'undo restores the long text').toBe(true);
+    expect(undoStates.at(-1) === longText, 'undo restores the long text').toBe(true);
     expect(await editor().inputValue()).toBe('#cloud-config\nhostname: mine');
   });
 
@@ -167,35 +167,40 @@ describe.skipIf(!hasBrowser)('validator page', () => {
   });
 
   it('shows HTML in the input as plain text', async () => {
-    const bad = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
-    await drop(`${bad}.yaml`, `#cloud-config\ncoreos:\n  update:\n    group: a\n    ${bad}: b\n`);
+    const markup = '<img src=x onerror="document.title=1"><script>document.title=2</script>';
+    await dropFile(
+      `${markup}.yaml`,
+      `#cloud-config\ncoreos:\n  update:\n    group: a\n    ${markup}: b\n`,
+    );
     await finding('onerror').waitFor();
 
     expect(await page.title()).toBe('Cloud-config validator');
     expect(await page.locator('main img, main script').count()).toBe(0);
-    expect(await page.locator('#drawn').textContent()).toContain(bad);
+    expect(await page.locator('#drawn').textContent()).toContain(markup);
   });
 
   it('has no serious accessibility violations in light or dark mode', async () => {
     // The page's Content-Security-Policy would block the injected axe script.
-    const judged = await browser.newPage({ bypassCSP: true });
-    watch(judged);
-    await judged.goto(server.url);
-    await judged.evaluate(axe.source);
-    const judge = async (colorScheme: 'light' | 'dark'): Promise<void> => {
-      await judged.emulateMedia({ colorScheme });
-      const { violations } = await judged.evaluate(() => window.axe.run());
+    const auditPage = await browser.newPage({ bypassCSP: true });
+    recordProblems(auditPage);
+    await auditPage.goto(server.url);
+    await auditPage.evaluate(axe.source);
+    const expectAccessible = async (colorScheme: 'light' | 'dark'): Promise<void> => {
+      await auditPage.emulateMedia({ colorScheme });
+      const { violations } = await auditPage.evaluate(() => window.axe.run());
       const serious = violations.filter(({ impact }) => /serious|critical/.test(impact ?? ''));
-      const found = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
-      expect(found, colorScheme).toEqual([]);
+      const descriptions = serious.flatMap(({ id, nodes }) =>
+        nodes.map(({ html }) => `${id}: ${html}`),
+      );
+      expect(descriptions, colorScheme).toEqual([]);
     };
 
-    await judge('light');
-    await judged.getByRole('button', { name: 'Common mistakes' }).click();
-    await judged.locator('#findings li').first().waitFor();
-    await judge('light');
-    await judge('dark');
-    await judged.close();
+    await expectAccessible('light');
+    await auditPage.getByRole('button', { name: 'Common mistakes' }).click();
+    await auditPage.locator('#findings li').first().waitFor();
+    await expectAccessible('light');
+    await expectAccessible('dark');
+    await auditPage.close();
   });
 
   it('fits a narrow screen', async () => {

@@ -11,7 +11,7 @@ import type { RunningValidator, ValidatorOptions } from '../src/index.js';
 import { ask } from '@corral/kit/testing';
 
 const options: ValidatorOptions = { host: '127.0.0.1', port: 0, names: ['checks.example'] };
-const wrong = '#cloud-config\nhostnme: n1\ncoreos:\n  update:\n    reboot-strategy: no\n';
+const invalidConfig = '#cloud-config\nhostnme: n1\ncoreos:\n  update:\n    reboot-strategy: no\n';
 
 let server: RunningValidator;
 beforeAll(async () => {
@@ -24,7 +24,7 @@ describe('PUT /validate', () => {
     ask(`${server.url}validate`, { method: 'PUT', body, headers });
 
   it('responds like the CoreOS validator', async () => {
-    const { status, headers, body } = await validate(wrong);
+    const { status, headers, body } = await validate(invalidConfig);
 
     expect(status).toBe(200);
     expect(headers['content-type']).toMatch(/^application\/json/);
@@ -46,29 +46,29 @@ describe('PUT /validate', () => {
   it('rejects input that is not text or is too large', async () => {
     expect((await validate(Buffer.from([0x61, 0xff, 0x0a]))).body).toContain('"kind":"error"');
 
-    const tooLong = await validate(`#cloud-config\n#${'x'.repeat(256 * 1024)}\n`);
-    expect(tooLong.status).toBe(413);
-    expect(tooLong.body).toContain('larger than the limit of 256 KiB');
+    const oversizedResponse = await validate(`#cloud-config\n#${'x'.repeat(256 * 1024)}\n`);
+    expect(oversizedResponse.status).toBe(413);
+    expect(oversizedResponse.body).toContain('larger than the limit of 256 KiB');
   });
 });
 
 describe('Host and Origin checks', () => {
   const port = () => new URL(server.url).port;
-  const check = (headers: Readonly<Record<string, string>>) =>
-    ask(`${server.url}check`, { method: 'POST', body: wrong, headers });
+  const postCheck = (headers: Readonly<Record<string, string>>) =>
+    ask(`${server.url}check`, { method: 'POST', body: invalidConfig, headers });
 
   it.each([
     ['from the page itself', '127.0.0.1', 'http://127.0.0.1'],
     ['without an Origin header', 'localhost', undefined],
     ['to an allowed host name', 'checks.example', 'https://checks.example'],
     ['to an IPv6 address', '[::1]', 'http://[::1]'],
-  ])('accepts a request %s', async (_who, host, origin) => {
+  ])('accepts a request %s', async (_description, host, origin) => {
     const headers = {
       host: `${host}:${port()}`,
       ...(origin !== undefined && { origin: `${origin}:${port()}` }),
     };
 
-    expect((await check(headers)).status).toBe(200);
+    expect((await postCheck(headers)).status).toBe(200);
   });
 
   it.each([
@@ -80,12 +80,12 @@ describe('Host and Origin checks', () => {
     ],
     ['from the null origin', '127.0.0.1', 'null', 'cross-origin requests are not allowed'],
     ['to an unknown host name', 'evil.example', 'http://evil.example', '--allow-host evil.example'],
-  ])('rejects a request %s', async (_who, host, origin, why) => {
+  ])('rejects a request %s', async (_description, host, origin, expectedMessage) => {
     const headers = { host: `${host}:${port()}`, origin };
-    const { status, body } = await check(headers);
+    const { status, body } = await postCheck(headers);
 
     expect(status).toBe(403);
-    expect(body).toContain(why);
+    expect(body).toContain(expectedMessage);
     expect(body).not.toContain('findings');
   });
 
@@ -102,28 +102,28 @@ describe('Host and Origin checks', () => {
 });
 
 it('responds with 408 to a request that is never completed', async () => {
-  const impatient = await startValidator({ ...options, requestTimeoutMs: 50 });
-  onTestFinished(() => impatient.close());
-  const asked = request(`${impatient.url}check`, {
+  const shortTimeoutServer = await startValidator({ ...options, requestTimeoutMs: 50 });
+  onTestFinished(() => shortTimeoutServer.close());
+  const pendingRequest = request(`${shortTimeoutServer.url}check`, {
     method: 'POST',
     headers: { 'content-length': '100' },
     agent: false,
   });
-  asked.on('error', () => undefined);
-  asked.write('#cloud');
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage];
+  pendingRequest.on('error', () => undefined);
+  pendingRequest.write('#cloud');
+  const [response] = (await once(pendingRequest, 'response')) as [IncomingMessage];
 
-  expect(answer.statusCode).toBe(408);
-  asked.destroy();
+  expect(response.statusCode).toBe(408);
+  pendingRequest.destroy();
 });
 
 it('can be mounted under a prefix in a larger server', async () => {
-  const larger = fastify() as unknown as FastifyInstance;
-  onTestFinished(() => larger.close());
-  larger.register(validatorRoutes, { prefix: '/cloud-config', names: [] });
+  const parentApp = fastify() as unknown as FastifyInstance;
+  onTestFinished(() => parentApp.close());
+  parentApp.register(validatorRoutes, { prefix: '/cloud-config', names: [] });
 
-  const page = await larger.inject('/cloud-config/');
-  const health = await larger.inject('/cloud-config/health');
+  const page = await parentApp.inject('/cloud-config/');
+  const health = await parentApp.inject('/cloud-config/health');
 
   expect(page.body).toContain('<title>Cloud-config validator</title>');
   expect(health.body).toBe('{"result":null}');

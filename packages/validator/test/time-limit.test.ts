@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { withinTime } from '../src/time-limit.js';
 
 it('stops an infinite loop', () => {
-  const endless = (): object => {
+  const infiniteLoop = (): object => {
     for (;;);
   };
 
-  expect(withinTime(20, endless)).toBeUndefined();
+  expect(withinTime(20, infiniteLoop)).toBeUndefined();
 });
 
 it('passes on the result or the error of work that finishes in time', () => {

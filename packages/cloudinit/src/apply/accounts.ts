@@ -18,30 +18,32 @@ export interface RootFiles {
   list(path: string): readonly string[];
 }
 
-const passwdStart = 'root:x:0:0:root:/root:/bin/bash\ncore:x:500:500::/home/core:/bin/bash\n';
-const shadowStart = 'root:*:15887:0:::::\ncore:*:15887:0:::::\n';
-const groupStart =
+const defaultPasswd = 'root:x:0:0:root:/root:/bin/bash\ncore:x:500:500::/home/core:/bin/bash\n';
+const defaultShadow = 'root:*:15887:0:::::\ncore:*:15887:0:::::\n';
+const defaultGroup =
   'root:x:0:root\nwheel:x:10:root,core\nsudo:x:150:core\nsystemd-journal:x:248:core\n' +
   'docker:x:233:core\ncore:x:500:core\n';
 
 /** Creates the user, or sets the password of one that exists. Throws CloudinitError E_APPLY. */
 export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exists' {
   checkFields(user);
-  const passwd = lineByName(files.read('/etc/passwd') ?? passwdStart);
+  const passwd = parseTable(files.read('/etc/passwd') ?? defaultPasswd);
   if (passwd.has(user.name)) {
     if (user.passwd !== '') setPassword(files, user.name, user.passwd);
     return 'exists';
   }
-  const groups = lineByName(files.read('/etc/group') ?? groupStart);
+  const groups = parseTable(files.read('/etc/group') ?? defaultGroup);
   for (const name of [...user.groups, user.primaryGroup]) {
     if (name !== '' && !groups.has(name)) {
-      throw failed(user, `group '${name}' does not exist`);
+      throw createUserError(user, `group '${name}' does not exist`);
     }
   }
-  const home = homeFolder(user);
-  const used = new Set([...passwd.values(), ...groups.values()].map((line) => line.split(':')[2]));
+  const home = resolveHomeDir(user);
+  const usedIds = new Set(
+    [...passwd.values(), ...groups.values()].map((line) => line.split(':')[2]),
+  );
   let id = user.system ? 100 : 1000;
-  while (used.has(String(id))) id += 1;
+  while (usedIds.has(String(id))) id += 1;
   let gid = groups.get(user.primaryGroup)?.split(':')[2];
   if (gid === undefined && !user.noUserGroup) {
     gid = String(id);
@@ -54,8 +56,8 @@ export function ensureUser(files: RootFiles, user: UserConfig): 'created' | 'exi
   const shell = user.shell === '' ? '/bin/bash' : user.shell;
   // A user without a primary group belongs to "users" (GID 100).
   const line = [user.name, 'x', id, gid ?? 100, user.gecos, home, shell].join(':');
-  files.write('/etc/passwd', asText(passwd.set(user.name, line)), 0o644);
-  files.write('/etc/group', asText(groups), 0o644);
+  files.write('/etc/passwd', formatTable(passwd.set(user.name, line)), 0o644);
+  files.write('/etc/group', formatTable(groups), 0o644);
   setPassword(files, user.name, user.passwd === '' ? '*' : user.passwd);
   if (!user.noCreateHome) files.makeFolder(home, 0o755, `${id}:${gid ?? 100}`);
   return 'created';
@@ -68,17 +70,19 @@ export function authorizeKeys(
   keyName: string,
   keys: readonly string[],
 ): void {
-  const passwd = lineByName(files.read('/etc/passwd') ?? passwdStart);
+  const passwd = parseTable(files.read('/etc/passwd') ?? defaultPasswd);
   const [, , uid = '', gid = '', , home = `/home/${user}`] = passwd.get(user)?.split(':') ?? [];
   const owner = uid === '' ? '' : `${uid}:${gid}`;
-  const folder = posix.join('/', home, '.ssh');
+  const sshDir = posix.join('/', home, '.ssh');
   const text = `${keys.map((key) => key.trim()).join('\n')}\n`;
-  files.makeFolder(folder, 0o700, owner);
-  files.makeFolder(`${folder}/authorized_keys.d`, 0o700, owner);
-  files.write(`${folder}/authorized_keys.d/${keyName}`, text, 0o600, owner);
-  const sets = files.list(`${folder}/authorized_keys.d`);
-  const all = sets.map((name) => files.read(`${folder}/authorized_keys.d/${name}`) ?? '');
-  files.write(`${folder}/authorized_keys`, all.join(''), 0o600, owner);
+  files.makeFolder(sshDir, 0o700, owner);
+  files.makeFolder(`${sshDir}/authorized_keys.d`, 0o700, owner);
+  files.write(`${sshDir}/authorized_keys.d/${keyName}`, text, 0o600, owner);
+  const keySetNames = files.list(`${sshDir}/authorized_keys.d`);
+  const keySets = keySetNames.map(
+    (name) => files.read(`${sshDir}/authorized_keys.d/${name}`) ?? '',
+  );
+  files.write(`${sshDir}/authorized_keys`, keySets.join(''), 0o600, owner);
 }
 
 /**
@@ -90,52 +94,52 @@ export function ownerIds(
   owner: string,
 ): { readonly uid: number | undefined; readonly gid: number | undefined } | undefined {
   const [user = '', group] = owner.split(':');
-  const uid = idOf(files.read('/etc/passwd') ?? passwdStart, user);
-  const gid = idOf(files.read('/etc/group') ?? groupStart, group ?? '');
-  const unknown = (name: string | undefined, id: number | undefined): boolean =>
+  const uid = lookUpId(files.read('/etc/passwd') ?? defaultPasswd, user);
+  const gid = lookUpId(files.read('/etc/group') ?? defaultGroup, group ?? '');
+  const isUnknown = (name: string | undefined, id: number | undefined): boolean =>
     name !== undefined && name !== '' && id === undefined;
-  return unknown(user, uid) || unknown(group, gid) ? undefined : { uid, gid };
+  return isUnknown(user, uid) || isUnknown(group, gid) ? undefined : { uid, gid };
 }
 
-function idOf(table: string, name: string): number | undefined {
+function lookUpId(table: string, name: string): number | undefined {
   if (name === '') return undefined;
   if (/^\d+$/.test(name)) return Number(name);
-  const id = lineByName(table).get(name)?.split(':')[2];
+  const id = parseTable(table).get(name)?.split(':')[2];
   return id === undefined ? undefined : Number(id);
 }
 
 function setPassword(files: RootFiles, name: string, hash: string): void {
-  const shadow = lineByName(files.read('/etc/shadow') ?? shadowStart);
+  const shadow = parseTable(files.read('/etc/shadow') ?? defaultShadow);
   shadow.set(name, `${name}:${hash}:15887:0:99999:7:::`);
-  files.write('/etc/shadow', asText(shadow), 0o600);
+  files.write('/etc/shadow', formatTable(shadow), 0o600);
 }
 
-function homeFolder(user: UserConfig): string {
+function resolveHomeDir(user: UserConfig): string {
   return user.homedir === '' ? `/home/${user.name}` : posix.join('/', user.homedir);
 }
 
 /** Rejects field values that would corrupt a line of passwd or shadow, or inject another account. */
 export function checkFields(user: UserConfig): void {
   if (!/^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$/.test(user.name)) {
-    throw failed(user, `invalid user name '${user.name}'`);
+    throw createUserError(user, `invalid user name '${user.name}'`);
   }
   const fields = { passwd: user.passwd, gecos: user.gecos, homedir: user.homedir };
   for (const [field, text] of Object.entries({ ...fields, shell: user.shell })) {
     if (/[:\n\r\0]/.test(text))
-      throw failed(user, `invalid ${field}: it contains ":" or a line break`);
+      throw createUserError(user, `invalid ${field}: it contains ":" or a line break`);
   }
 }
 
-function failed(user: UserConfig, why: string): CloudinitError {
-  const message = `line ${user.line}: Failed creating user '${user.name}': ${why}`;
+function createUserError(user: UserConfig, reason: string): CloudinitError {
+  const message = `line ${user.line}: Failed creating user '${user.name}': ${reason}`;
   return new CloudinitError('E_APPLY', message);
 }
 
-function lineByName(table: string): Map<string, string> {
+function parseTable(table: string): Map<string, string> {
   const lines = table.split('\n').filter((line) => line !== '');
   return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line]));
 }
 
-function asText(table: ReadonlyMap<string, string>): string {
+function formatTable(table: ReadonlyMap<string, string>): string {
   return [...table.values()].map((line) => `${line}\n`).join('');
 }

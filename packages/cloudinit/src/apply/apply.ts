@@ -35,12 +35,12 @@ export async function applyPlan(
   const lines: string[] = [];
   const problems: string[] = [];
   /** Users that could not be created. Their SSH key steps are skipped. */
-  const missing = new Set<string>();
+  const failedUsers = new Set<string>();
   for (const step of steps) {
     options.signal?.throwIfAborted();
-    const isOfUser = step.kind === 'ssh-keys' || step.kind === 'import-keys';
-    if (isOfUser && missing.has(step.user)) continue;
-    const seen = { lines: lines.length, problems: problems.length };
+    const isKeyStep = step.kind === 'ssh-keys' || step.kind === 'import-keys';
+    if (isKeyStep && failedUsers.has(step.user)) continue;
+    const countsBefore = { lines: lines.length, problems: problems.length };
     try {
       if (step.kind === 'unit-command') {
         // Logged before the command, which may take a long time. The stray quote at the end matches
@@ -48,16 +48,16 @@ export async function applyPlan(
         options.onLine?.(`Calling unit command "${step.command}" on "${step.unit}"'`);
       }
       await applyStep(step, { target, lines, problems, fetchKeys: options.fetchKeys });
-      for (const line of lines.slice(seen.lines)) options.onLine?.(line);
-      for (const problem of problems.slice(seen.problems)) options.onProblem?.(problem);
+      for (const line of lines.slice(countsBefore.lines)) options.onLine?.(line);
+      for (const problem of problems.slice(countsBefore.problems)) options.onProblem?.(problem);
     } catch (error) {
-      const message = `${describe(step)} failed: ${errorMessage(error)}`;
+      const message = `${describeStep(step)} failed: ${errorMessage(error)}`;
       const failure =
         error instanceof CloudinitError
           ? error
           : new CloudinitError('E_APPLY', message, { cause: error });
       if (options.onFailure === undefined) throw failure;
-      if (step.kind === 'user') missing.add(step.user.name);
+      if (step.kind === 'user') failedUsers.add(step.user.name);
       options.onFailure(failure);
     }
   }
@@ -65,15 +65,15 @@ export async function applyPlan(
   return { lines, problems };
 }
 
-type Doing = {
+type ApplyContext = {
   readonly target: Target;
   readonly lines: string[];
   readonly problems: string[];
   readonly fetchKeys: FetchKeys | undefined;
 };
 
-async function applyStep(step: Step, doing: Doing): Promise<void> {
-  const { target, lines, problems } = doing;
+async function applyStep(step: Step, context: ApplyContext): Promise<void> {
+  const { target, lines, problems } = context;
   switch (step.kind) {
     case 'note':
       lines.push(step.text);
@@ -97,7 +97,7 @@ async function applyStep(step: Step, doing: Doing): Promise<void> {
       lines.push(`Authorized SSH keys for ${step.user} user`);
       return;
     case 'import-keys':
-      return addOthersKeys(step, doing);
+      return applyKeyImport(step, context);
     case 'file': {
       const { problem } = await target.writeFile(step);
       if (problem !== undefined) problems.push(`${step.path}: ${problem}`);
@@ -105,13 +105,13 @@ async function applyStep(step: Step, doing: Doing): Promise<void> {
       return;
     }
     case 'update-conf':
-      return writeUpdateConf(step.values, doing);
+      return writeUpdateConf(step.values, context);
     case 'etc-hosts':
       await writeText('/etc/hosts', `127.0.0.1 ${await target.hostname()}\n`, target);
       lines.push('Wrote file /etc/hosts to filesystem');
       return;
     case 'environment':
-      return writeEnvironment(step.values, doing);
+      return writeEnvironment(step.values, context);
     case 'mask':
       await target.mask(step.path);
       lines.push(`Masking unit file "${step.unit}"`);
@@ -121,7 +121,7 @@ async function applyStep(step: Step, doing: Doing): Promise<void> {
       lines.push(`${step.path} is not null or empty, refusing to unmask`);
       return;
     case 'enable':
-      return enable(step, doing);
+      return enableUnit(step, context);
     case 'daemon-reload':
       return target.daemonReload();
     case 'unit-command': {
@@ -130,32 +130,32 @@ async function applyStep(step: Step, doing: Doing): Promise<void> {
       return;
     }
     case 'take-down':
-      return takeDown(step.name, doing);
+      return takeDownInterface(step.name, context);
     case 'load-module':
-      return loadModule(step, doing);
+      return loadModule(step, context);
     default:
       step satisfies never;
   }
 }
 
-type StepOf<Kind extends Step['kind']> = Extract<Step, { readonly kind: Kind }>;
+type StepOfKind<Kind extends Step['kind']> = Extract<Step, { readonly kind: Kind }>;
 
-async function addOthersKeys(
-  step: StepOf<'import-keys'>,
-  { target, lines, problems, fetchKeys }: Doing,
+async function applyKeyImport(
+  step: StepOfKind<'import-keys'>,
+  { target, lines, problems, fetchKeys }: ApplyContext,
 ): Promise<void> {
   if (fetchKeys === undefined) {
-    const place = step.line === undefined ? '' : `line ${step.line}: `;
-    problems.push(`${place}SSH keys of ${whose(step.from)} are not fetched for this node`);
+    const linePrefix = step.line === undefined ? '' : `line ${step.line}: `;
+    problems.push(`${linePrefix}SSH keys of ${whose(step.from)} are not fetched for this node`);
     return;
   }
   problems.push(...(await importKeys(step, target, fetchKeys)));
   lines.push(`Authorized SSH keys of ${whose(step.from)} for ${step.user} user`);
 }
 
-async function enable(
-  { unit, runtime }: StepOf<'enable'>,
-  { target, lines, problems }: Doing,
+async function enableUnit(
+  { unit, runtime }: StepOfKind<'enable'>,
+  { target, lines, problems }: ApplyContext,
 ): Promise<void> {
   try {
     await target.enable(unit, { runtime });
@@ -169,18 +169,21 @@ async function enable(
 }
 
 async function loadModule(
-  { name, options }: StepOf<'load-module'>,
-  { target, lines }: Doing,
+  { name, options }: StepOfKind<'load-module'>,
+  { target, lines }: ApplyContext,
 ): Promise<void> {
-  const words = [name, ...options].join(' ');
+  const args = [name, ...options].join(' ');
   lines.push(
     (await target.loadModule(name, options)) === 'done'
-      ? `Probing LKM "${name}" ("${words}")`
-      : `Kernel modules are not loaded with -root. On the machine, run: modprobe ${words}`,
+      ? `Probing LKM "${name}" ("${args}")`
+      : `Kernel modules are not loaded with -root. On the machine, run: modprobe ${args}`,
   );
 }
 
-async function takeDown(name: string, { target, lines, problems }: Doing): Promise<void> {
+async function takeDownInterface(
+  name: string,
+  { target, lines, problems }: ApplyContext,
+): Promise<void> {
   try {
     const result = await target.takeDown(name);
     if (result === 'done') lines.push(`Taking down interface "${name}"`);
@@ -197,25 +200,26 @@ async function takeDown(name: string, { target, lines, problems }: Doing): Promi
 
 async function writeUpdateConf(
   values: readonly (readonly [string, string])[],
-  { target, lines, problems }: Doing,
+  { target, lines, problems }: ApplyContext,
 ): Promise<void> {
   const path = '/etc/coreos/update.conf';
-  const start =
-    (await readPlain(path, target)) ?? (await readPlain('/usr/share/coreos/update.conf', target));
-  const open = new Map(values);
+  const baseText =
+    (await readNormalizedText(path, target)) ??
+    (await readNormalizedText('/usr/share/coreos/update.conf', target));
+  const pendingValues = new Map(values);
   // The original fails if there is no update.conf to start from. An empty root has none, so start
   // from an empty file.
-  const changed = linesIn(start ?? '').map((line) => {
-    for (const [name, value] of open) {
+  const updatedLines = splitLines(baseText ?? '').map((line) => {
+    for (const [name, value] of pendingValues) {
       if (!line.startsWith(name)) continue;
-      open.delete(name);
+      pendingValues.delete(name);
       return `${name}=${value}`;
     }
     return line;
   });
-  for (const [name, value] of open) changed.push(`${name}=${value}`);
-  await writeText(path, changed.map((line) => `${line}\n`).join(''), target);
-  if (start === undefined) {
+  for (const [name, value] of pendingValues) updatedLines.push(`${name}=${value}`);
+  await writeText(path, updatedLines.map((line) => `${line}\n`).join(''), target);
+  if (baseText === undefined) {
     problems.push('found no existing update.conf; creating /etc/coreos/update.conf from scratch');
   }
   lines.push('Wrote file /etc/coreos/update.conf to filesystem');
@@ -223,26 +227,26 @@ async function writeUpdateConf(
 
 async function writeEnvironment(
   values: readonly (readonly [string, string])[],
-  doing: Doing,
+  context: ApplyContext,
 ): Promise<void> {
-  const { target } = doing;
+  const { target } = context;
   const path = '/etc/environment';
-  const before = (await readPlain(path, target)) ?? '';
-  const lines = linesIn(before);
-  const added: string[] = [];
+  const oldText = (await readNormalizedText(path, target)) ?? '';
+  const lines = splitLines(oldText);
+  const addedLines: string[] = [];
   for (const [name, value] of values) {
-    const at = lines.findIndex((line) => line.startsWith(`${name}=`));
-    if (at >= 0) lines[at] = `${name}=${value}`;
-    else added.push(`${name}=${value}`);
+    const index = lines.findIndex((line) => line.startsWith(`${name}=`));
+    if (index >= 0) lines[index] = `${name}=${value}`;
+    else addedLines.push(`${name}=${value}`);
   }
-  const after = [...lines, ...added.sort()].map((line) => `${line}\n`).join('');
-  if (after === before) return;
-  await writeText(path, after, target);
-  doing.lines.push('Updated /etc/environment');
+  const newText = [...lines, ...addedLines.sort()].map((line) => `${line}\n`).join('');
+  if (newText === oldText) return;
+  await writeText(path, newText, target);
+  context.lines.push('Updated /etc/environment');
 }
 
 /** Reads a text file, stripping the byte order mark and the CRLF line endings that some editors write. */
-async function readPlain(path: string, target: Target): Promise<string | undefined> {
+async function readNormalizedText(path: string, target: Target): Promise<string | undefined> {
   return (await target.readText(path))?.replace(/^\uFEFF+/, '').replaceAll('\r\n', '\n');
 }
 
@@ -250,11 +254,11 @@ async function writeText(path: string, text: string, target: Target): Promise<vo
   await target.writeFile({ path, bytes: Buffer.from(text), mode: 0o644, owner: '' });
 }
 
-function linesIn(text: string): string[] {
+function splitLines(text: string): string[] {
   return text.split('\n').filter((line, i, all) => line !== '' || i < all.length - 1);
 }
 
-function describe(step: Step): string {
+function describeStep(step: Step): string {
   if (step.kind === 'file') return `writing ${step.path}`;
   if (step.kind === 'unit-command') return `"${step.command}" on "${step.unit}"`;
   if (step.kind === 'daemon-reload') return 'systemd daemon-reload';

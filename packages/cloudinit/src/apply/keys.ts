@@ -7,19 +7,19 @@ import { CloudinitError } from '../read/errors.js';
 import type { Step } from './plan.js';
 import type { Target } from './target.js';
 
-export type FetchKeys = (from: KeySource) => Promise<readonly string[]>;
+export type FetchKeys = (source: KeySource) => Promise<readonly string[]>;
 
 /** Writes all keys, including invalid ones, and returns a problem message for each invalid key. */
 export async function authorize(
   user: string,
   keys: readonly string[],
   target: Target,
-  set?: string,
+  keySetName?: string,
 ): Promise<readonly string[]> {
-  await target.authorizeKeys(user, keys, set);
+  await target.authorizeKeys(user, keys, keySetName);
   return keys.flatMap((key) => {
-    const why = whyNoKey(key);
-    return why === undefined ? [] : [`SSH key of user ${user} is not valid: ${why}`];
+    const reason = whyNoKey(key);
+    return reason === undefined ? [] : [`SSH key of user ${user} is not valid: ${reason}`];
   });
 }
 
@@ -28,20 +28,21 @@ export async function authorize(
  * names the source.
  */
 export async function importKeys(
-  { user, from, line }: Step & { readonly kind: 'import-keys' },
+  { user, from: source, line }: Step & { readonly kind: 'import-keys' },
   target: Target,
   fetchKeys: FetchKeys,
 ): Promise<readonly string[]> {
   try {
-    const set = from.kind === 'github' ? `github-${from.user}` : `coreos-cloudinit-${user}`;
-    return await authorize(user, await fetchKeys(from), target, set);
+    const keySetName =
+      source.kind === 'github' ? `github-${source.user}` : `coreos-cloudinit-${user}`;
+    return await authorize(user, await fetchKeys(source), target, keySetName);
   } catch (error) {
-    const place = line === undefined ? '' : `line ${line}: `;
-    const message = `${place}cannot import SSH keys for user '${user}' from ${whose(from)}: ${errorMessage(error)}`;
+    const linePrefix = line === undefined ? '' : `line ${line}: `;
+    const message = `${linePrefix}cannot import SSH keys for user '${user}' from ${whose(source)}: ${errorMessage(error)}`;
     throw new CloudinitError('E_APPLY', message, { cause: error });
   }
 }
 
-export function whose(from: KeySource): string {
-  return from.kind === 'github' ? `GitHub user ${from.user}` : withoutPassword(from.url);
+export function whose(source: KeySource): string {
+  return source.kind === 'github' ? `GitHub user ${source.user}` : withoutPassword(source.url);
 }

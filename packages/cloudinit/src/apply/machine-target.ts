@@ -26,31 +26,31 @@ const scriptDescription = 'Unit generated and executed by coreos-cloudinit on be
 
 /** Throws a CloudinitError (E_APPLY) if `sshKeyName` is invalid. */
 export function machineTarget(options: MachineTargetOptions): Target {
-  const { run = runProgram, root = '/', hostname: hostnameNow = hostname } = options;
+  const { run = runProgram, root = '/', hostname: currentHostname = hostname } = options;
   const { sshKeyName } = options;
-  const files = rootTarget({
+  const fileTarget = rootTarget({
     root,
     units: systemctlUnits(run),
     ...(sshKeyName === undefined ? {} : { sshKeyName }),
   });
   return {
-    ...files,
+    ...fileTarget,
     async setHostname(name) {
       // In a container, the engine has already set the hostname, and setting it through systemd is
       // not permitted.
-      if (hostnameNow() !== name) {
+      if (currentHostname() !== name) {
         const { code, output } = await run('hostname', ['--', name]);
-        if (code !== 0) throw failed(`setting the host name to ${name}`, output);
+        if (code !== 0) throw commandError(`setting the host name to ${name}`, output);
       }
-      await files.setHostname(name);
+      await fileTarget.setHostname(name);
     },
-    hostname: () => Promise.resolve(hostnameNow()),
+    hostname: () => Promise.resolve(currentHostname()),
     ensureUser: (user) => ensureUser(user, run),
-    daemonReload: () => (areUnitsLoaded(root) ? Promise.resolve() : files.daemonReload()),
+    daemonReload: () => (areUnitsLoaded(root) ? Promise.resolve() : fileTarget.daemonReload()),
     async takeDown(name) {
       if (!existsSync(join(root, 'sys/class/net', name))) return 'missing';
       const { code, output } = await run('ip', ['link', 'set', 'dev', name, 'down']);
-      if (code !== 0) throw failed(`taking down interface "${name}"`, output);
+      if (code !== 0) throw commandError(`taking down interface "${name}"`, output);
       return 'done';
     },
     async loadModule(name, options) {
@@ -58,14 +58,14 @@ export function machineTarget(options: MachineTargetOptions): Target {
       // container cannot load modules.
       if (existsSync(join(root, 'sys/module', name))) return 'done';
       const { code, output } = await run('modprobe', [name, ...options]);
-      if (code !== 0) throw failed(`loading the kernel module ${name}`, output);
+      if (code !== 0) throw commandError(`loading the kernel module ${name}`, output);
       return 'done';
     },
     async startScript(path, unit) {
       // Like the original, run the script with bash regardless of its shebang line.
-      const words = [`--unit=${unit}`, `--description=${scriptDescription}`, '/bin/bash', path];
-      const { code, output } = await run('systemd-run', words);
-      if (code !== 0) throw failed(`starting ${unit}`, output);
+      const args = [`--unit=${unit}`, `--description=${scriptDescription}`, '/bin/bash', path];
+      const { code, output } = await run('systemd-run', args);
+      if (code !== 0) throw commandError(`starting ${unit}`, output);
     },
   };
 }
@@ -78,29 +78,29 @@ async function ensureUser(user: UserConfig, run: Run): Promise<'created' | 'exis
     if (user.passwd === '') return 'exists';
     const input = `${user.name}:${user.passwd}`;
     const { code, output } = await run('/usr/sbin/chpasswd', ['-e'], { input });
-    if (code !== 0) throw failed(`setting the password of user '${user.name}'`, output);
+    if (code !== 0) throw commandError(`setting the password of user '${user.name}'`, output);
     return 'exists';
   }
-  const words = ['--password', user.passwd === '' ? '*' : user.passwd];
-  if (user.gecos !== '') words.push('--comment', user.gecos);
-  if (user.homedir !== '') words.push('--home-dir', user.homedir);
-  words.push(user.noCreateHome ? '--no-create-home' : '--create-home');
-  if (user.primaryGroup !== '') words.push('--gid', user.primaryGroup);
-  if (user.groups.length > 0) words.push('--groups', user.groups.join(','));
-  if (user.noUserGroup) words.push('--no-user-group');
-  if (user.system) words.push('--system');
-  if (user.noLogInit) words.push('--no-log-init');
-  words.push('--shell', user.shell === '' ? '/bin/bash' : user.shell);
-  const { code, output } = await run('/usr/sbin/useradd', [...words, '--', user.name]);
-  if (code !== 0) throw failed(`line ${user.line}: creating user '${user.name}'`, output);
+  const args = ['--password', user.passwd === '' ? '*' : user.passwd];
+  if (user.gecos !== '') args.push('--comment', user.gecos);
+  if (user.homedir !== '') args.push('--home-dir', user.homedir);
+  args.push(user.noCreateHome ? '--no-create-home' : '--create-home');
+  if (user.primaryGroup !== '') args.push('--gid', user.primaryGroup);
+  if (user.groups.length > 0) args.push('--groups', user.groups.join(','));
+  if (user.noUserGroup) args.push('--no-user-group');
+  if (user.system) args.push('--system');
+  if (user.noLogInit) args.push('--no-log-init');
+  args.push('--shell', user.shell === '' ? '/bin/bash' : user.shell);
+  const { code, output } = await run('/usr/sbin/useradd', [...args, '--', user.name]);
+  if (code !== 0) throw commandError(`line ${user.line}: creating user '${user.name}'`, output);
   return 'created';
 }
 
-function failed(what: string, output: string): CloudinitError {
-  return new CloudinitError('E_APPLY', `${what} failed: ${lastLine(output)}`);
+function commandError(action: string, output: string): CloudinitError {
+  return new CloudinitError('E_APPLY', `${action} failed: ${lastLine(output)}`);
 }
 
-const unitFolders = [
+const unitDirs = [
   'etc/systemd/system',
   'run/systemd/system',
   'usr/local/lib/systemd/system',
@@ -119,25 +119,27 @@ const managerSocket = 'run/systemd/private';
  * Path)
  */
 function areUnitsLoaded(root: string): boolean {
-  const started = changeOf(join(root, managerSocket));
-  return started > 0n && unitFolders.every((folder) => newestBelow(join(root, folder)) < started);
+  const startTime = readChangeTime(join(root, managerSocket));
+  return (
+    startTime > 0n && unitDirs.every((dir) => findNewestChangeTime(join(root, dir)) < startTime)
+  );
 }
 
 /**
  * Returns the newest ctime in a directory tree. Directories count too, since adding, removing or
  * renaming a file updates their ctime.
  */
-function newestBelow(folder: string): bigint {
-  const own = changeOf(folder);
-  if (own === 0n) return own;
-  return readdirSync(folder, { withFileTypes: true }).reduce((newest, entry) => {
-    const path = join(folder, entry.name);
-    const found = entry.isDirectory() ? newestBelow(path) : changeOf(path);
-    return found > newest ? found : newest;
-  }, own);
+function findNewestChangeTime(dir: string): bigint {
+  const dirChangeTime = readChangeTime(dir);
+  if (dirChangeTime === 0n) return dirChangeTime;
+  return readdirSync(dir, { withFileTypes: true }).reduce((newest, entry) => {
+    const path = join(dir, entry.name);
+    const changeTime = entry.isDirectory() ? findNewestChangeTime(path) : readChangeTime(path);
+    return changeTime > newest ? changeTime : newest;
+  }, dirChangeTime);
 }
 
 /** Returns the ctime, which changes when a file is written or renamed, or 0 if the path does not exist. */
-function changeOf(path: string): bigint {
+function readChangeTime(path: string): bigint {
   return lstatSync(path, { bigint: true, throwIfNoEntry: false })?.ctimeNs ?? 0n;
 }

@@ -56,7 +56,7 @@ const restartNetworkd: Step = {
 };
 const noNetwork: NetworkFiles = { files: [], interfaces: [], modules: [], problems: [] };
 /** Matches systemd-networkd units, which are never started. */
-const networkPattern = /\.(network|netdev|link)$/;
+const networkUnitPattern = /\.(network|netdev|link)$/;
 
 export type PlanOptions = {
   /**
@@ -77,27 +77,31 @@ export function planCloudConfig(
   const { hostname, users, sshAuthorizedKeys: keys, lines } = config;
   const steps: Step[] = [];
   if (hostname !== '') {
-    steps.push(...at(lines.get('hostname'), [{ kind: 'hostname', name: hostname }]));
+    steps.push(...withLine(lines.get('hostname'), [{ kind: 'hostname', name: hostname }]));
   }
-  steps.push(...users.flatMap((user) => at(user.line, planUser(user))));
+  steps.push(...users.flatMap((user) => withLine(user.line, planUser(user))));
   if (keys.length > 0) {
-    steps.push(...at(lines.get('ssh_authorized_keys'), [{ kind: 'ssh-keys', user: 'core', keys }]));
+    steps.push(
+      ...withLine(lines.get('ssh_authorized_keys'), [{ kind: 'ssh-keys', user: 'core', keys }]),
+    );
   }
   const decode = contentDecoder();
-  const files = config.writeFiles.map((file) => () => at(file.line, [planFile(file, decode)]));
-  for (const make of [...files, ...generatedFiles(config)]) {
-    steps.push(...attempt(make, onFailure));
+  const filePlanners = config.writeFiles.map(
+    (file) => () => withLine(file.line, [planFile(file, decode)]),
+  );
+  for (const planItem of [...filePlanners, ...generatedFilePlanners(config)]) {
+    steps.push(...tryPlan(planItem, onFailure));
   }
-  const ownEnvironment = config.writeFiles.some(
+  const writesEnvironmentFile = config.writeFiles.some(
     (file) => posix.normalize(file.path) === '/etc/environment',
   );
   const values = environmentVariables(addresses);
-  if (!ownEnvironment && values.length > 0) steps.push({ kind: 'environment', values });
+  if (!writesEnvironmentFile && values.length > 0) steps.push({ kind: 'environment', values });
   steps.push(...network.problems.map((text): Step => ({ kind: 'problem', text })));
-  if (network.files.length > 0) steps.push(...clearWay(network), restartNetworkd);
-  steps.push(...planUnits([...allUnits(config), ...networkUnits(network)], onFailure));
+  if (network.files.length > 0) steps.push(...planNetworkPreparation(network), restartNetworkd);
+  steps.push(...planUnits([...collectUnits(config), ...networkUnits(network)], onFailure));
   // Import keys last, so that an unresponsive key server delays no other step.
-  steps.push(...users.flatMap((user) => at(user.line, planImports(user))));
+  steps.push(...users.flatMap((user) => withLine(user.line, planImports(user))));
   return steps;
 }
 
@@ -105,14 +109,14 @@ export function planCloudConfig(
  * Tags the steps with the config line that causes them. A line of 0 or undefined means that there
  * is no such line.
  */
-function at(line: number | undefined, steps: readonly Step[]): Step[] {
+function withLine(line: number | undefined, steps: readonly Step[]): Step[] {
   return steps.map((step) => (line === undefined || line === 0 ? step : { line, ...step }));
 }
 
 /** Plans one config item. If `onFailure` is set, an invalid item is reported and does not affect the others. */
-function attempt(make: () => Step[], onFailure: PlanOptions['onFailure']): Step[] {
+function tryPlan(planItem: () => Step[], onFailure: PlanOptions['onFailure']): Step[] {
   try {
-    return make();
+    return planItem();
   } catch (error) {
     if (onFailure === undefined || !(error instanceof CloudinitError)) throw error;
     onFailure(error);
@@ -139,34 +143,42 @@ function planImports({ name, keySources }: UserConfig): Step[] {
 function planFile(file: FileConfig, decode: ReturnType<typeof contentDecoder>): Step {
   const path = posix.normalize(`/${file.path}`);
   if (path.endsWith('/')) {
-    const where = `line ${file.line}: "${file.path}"`;
-    throw failed(`${where} is not a file path. Use path: /DIR/NAME`);
+    const location = `line ${file.line}: "${file.path}"`;
+    throw applyError(`${location} is not a file path. Use path: /DIR/NAME`);
   }
   const decoded = decode(file.content, file.encoding);
-  if (!decoded.ok) throw failed(`Unable to decode ${file.path} (${decoded.reason})`);
+  if (!decoded.ok) throw applyError(`Unable to decode ${file.path} (${decoded.reason})`);
   const permissions = file.permissions === '' ? '0644' : file.permissions;
   if (!/^[0-7]{1,10}$/.test(permissions)) {
-    throw failed(`Unable to parse file permissions "${permissions}" as integer (${file.path})`);
+    throw applyError(`Unable to parse file permissions "${permissions}" as integer (${file.path})`);
   }
   const mode = parseInt(permissions, 8) & 0o777;
   return { kind: 'file', path, bytes: decoded.bytes, mode, owner: file.owner };
 }
 
 /** Returns a planner for each file that is generated from a config section, so that each can fail independently. */
-function generatedFiles(config: CloudConfig): (() => Step[])[] {
+function generatedFilePlanners(config: CloudConfig): (() => Step[])[] {
   const { oem, update, flannel, manageEtcHosts, lines } = config;
-  const of = (key: string, steps: readonly Step[]): Step[] => at(lines.get(key), steps);
-  const options = flannel.map(({ variable, value }) => `${variable}=${value}`).join('\n');
+  const withLineOfKey = (key: string, steps: readonly Step[]): Step[] =>
+    withLine(lines.get(key), steps);
+  const flannelOptions = flannel.map(({ variable, value }) => `${variable}=${value}`).join('\n');
   return [
-    () => (oem.has('id') ? of('coreos.oem', [textFile('/etc/oem-release', oemRelease(oem))]) : []),
-    () => of('coreos.update', planUpdate(update)),
+    () =>
+      oem.has('id')
+        ? withLineOfKey('coreos.oem', [textFileStep('/etc/oem-release', formatOemRelease(oem))])
+        : [],
+    () => withLineOfKey('coreos.update', planUpdate(update)),
     () => {
       if (manageEtcHosts === '') return [];
-      if (manageEtcHosts !== 'localhost') throw failed('Invalid option to manage_etc_hosts');
-      return of('manage_etc_hosts', [{ kind: 'etc-hosts' }]);
+      if (manageEtcHosts !== 'localhost') throw applyError('Invalid option to manage_etc_hosts');
+      return withLineOfKey('manage_etc_hosts', [{ kind: 'etc-hosts' }]);
     },
     () =>
-      options === '' ? [] : of('coreos.flannel', [textFile('/run/flannel/options.env', options)]),
+      flannelOptions === ''
+        ? []
+        : withLineOfKey('coreos.flannel', [
+            textFileStep('/run/flannel/options.env', flannelOptions),
+          ]),
   ];
 }
 
@@ -174,7 +186,7 @@ function planUpdate(update: ReadonlyMap<string, string>): Step[] {
   if (update.size === 0) return [];
   const strategy = update.get('reboot_strategy');
   if (strategy !== undefined && !strategyPattern.test(strategy)) {
-    throw failed(
+    throw applyError(
       `invalid value "${strategy}" for option "RebootStrategy" (valid options: ` +
         `"^(best-effort|etcd-lock|reboot|off)$")`,
     );
@@ -184,30 +196,33 @@ function planUpdate(update: ReadonlyMap<string, string>): Step[] {
 }
 
 function planUnits(units: readonly UnitConfig[], onFailure: PlanOptions['onFailure']): Step[] {
-  const place: Step[] = [];
-  const commands: Step[] = [];
+  const installSteps: Step[] = [];
+  const commandSteps: Step[] = [];
   for (const unit of units) {
-    place.push(...attempt(() => at(unit.line, placeUnit(unit)), onFailure));
-    commands.push(...attempt(() => at(unit.line, commandOf(unit)), onFailure));
+    installSteps.push(...tryPlan(() => withLine(unit.line, planUnitInstall(unit)), onFailure));
+    commandSteps.push(...tryPlan(() => withLine(unit.line, planUnitCommand(unit)), onFailure));
   }
-  if (place.some(({ kind }) => kind === 'file')) place.push({ kind: 'daemon-reload' });
-  if (units.some(({ name }) => networkPattern.test(name))) {
-    place.push(restartNetworkd);
+  if (installSteps.some(({ kind }) => kind === 'file'))
+    installSteps.push({ kind: 'daemon-reload' });
+  if (units.some(({ name }) => networkUnitPattern.test(name))) {
+    installSteps.push(restartNetworkd);
   }
-  return [...place, ...commands];
+  return [...installSteps, ...commandSteps];
 }
 
-function placeUnit(unit: UnitConfig): Step[] {
+function planUnitInstall(unit: UnitConfig): Step[] {
   if (unit.name === '') return [{ kind: 'note', text: 'Skipping unit without name' }];
-  checkNames(unit);
+  validateUnitNames(unit);
   const steps: Step[] = [];
-  const isNetwork = networkPattern.test(unit.name);
+  const isNetwork = networkUnitPattern.test(unit.name);
   const base = unit.runtime ? '/run' : '/etc';
   const path = `${base}/systemd/${isNetwork ? 'network' : 'system'}/${unit.name}`;
-  if (unit.content !== '') steps.push(textFile(path, unit.content));
+  if (unit.content !== '') steps.push(textFileStep(path, unit.content));
   for (const dropIn of unit.dropIns) {
     if (dropIn.name === '' || dropIn.content === '') continue;
-    steps.push(...at(dropIn.line, [textFile(`${path}.d/${dropIn.name}`, dropIn.content)]));
+    steps.push(
+      ...withLine(dropIn.line, [textFileStep(`${path}.d/${dropIn.name}`, dropIn.content)]),
+    );
   }
   if (unit.mask) steps.push({ kind: 'mask', path, unit: unit.name });
   else if (unit.runtime) steps.push({ kind: 'unmask', path, unit: unit.name });
@@ -220,24 +235,24 @@ function placeUnit(unit: UnitConfig): Step[] {
   return steps;
 }
 
-function commandOf(unit: UnitConfig): Step[] {
+function planUnitCommand(unit: UnitConfig): Step[] {
   const { name, command, line } = unit;
-  if (command === '' || !isFileName(name) || networkPattern.test(name)) return [];
+  if (command === '' || !isFileName(name) || networkUnitPattern.test(name)) return [];
   if (!commandPattern.test(command)) {
-    throw failed(`line ${line}: unit "${name}": Unsupported systemd command "${command}"`);
+    throw applyError(`line ${line}: unit "${name}": Unsupported systemd command "${command}"`);
   }
   return [{ kind: 'unit-command', unit: name, command }];
 }
 
 /** A name with a slash could escape the unit directory, where masking would delete whatever is at that path. */
-function checkNames(unit: UnitConfig): void {
-  const where = `line ${unit.line}: unit "${unit.name}"`;
+function validateUnitNames(unit: UnitConfig): void {
+  const location = `line ${unit.line}: unit "${unit.name}"`;
   if (!isFileName(unit.name)) {
-    throw failed(`${where}: a unit's name must be a file name without "/"`);
+    throw applyError(`${location}: a unit's name must be a file name without "/"`);
   }
   for (const { name } of unit.dropIns) {
     if (name === '' || isFileName(name)) continue;
-    throw failed(`${where}: the drop-in "${name}" needs a file name without "/"`);
+    throw applyError(`${location}: the drop-in "${name}" needs a file name without "/"`);
   }
 }
 
@@ -245,29 +260,39 @@ function checkNames(unit: UnitConfig): void {
  * Returns the user's units, then the implicit ones, then those that the `update` section requires.
  * Units with the same name are not merged.
  */
-function allUnits(config: CloudConfig): UnitConfig[] {
-  const lineOf = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;
+function collectUnits(config: CloudConfig): UnitConfig[] {
+  const sectionLine = (section: string): number => config.lines.get(`coreos.${section}`) ?? 0;
   const units = [
-    ...config.units.map((unit) => (config.isForOldEtcd ? forEtcd2(unit) : unit)),
-    implicit('etcd.service', config.etcd, lineOf('etcd')),
-    implicit('etcd2.service', config.etcd2, lineOf(config.isForOldEtcd ? 'etcd' : 'etcd2')),
-    implicit('fleet.service', config.fleet, lineOf('fleet')),
-    implicit('locksmithd.service', config.locksmith, lineOf('locksmith')),
+    ...config.units.map((unit) => (config.isForOldEtcd ? redirectToEtcd2(unit) : unit)),
+    implicitUnit('etcd.service', config.etcd, sectionLine('etcd')),
+    implicitUnit(
+      'etcd2.service',
+      config.etcd2,
+      sectionLine(config.isForOldEtcd ? 'etcd' : 'etcd2'),
+    ),
+    implicitUnit('fleet.service', config.fleet, sectionLine('fleet')),
+    implicitUnit('locksmithd.service', config.locksmith, sectionLine('locksmith')),
   ];
   const strategy = config.update.get('reboot_strategy');
-  const plain = { enable: false, content: '', dropIns: [], mask: false, line: lineOf('update') };
+  const defaults = {
+    enable: false,
+    content: '',
+    dropIns: [],
+    mask: false,
+    line: sectionLine('update'),
+  };
   if (strategy !== undefined && strategyPattern.test(strategy)) {
-    const off = strategy === 'off';
+    const isOff = strategy === 'off';
     units.push({
-      ...plain,
+      ...defaults,
       name: 'locksmithd.service',
       runtime: true,
-      command: off ? 'stop' : 'restart',
-      mask: off,
+      command: isOff ? 'stop' : 'restart',
+      mask: isOff,
     });
   }
   if (config.update.has('group') || config.update.has('server')) {
-    units.push({ ...plain, name: 'update-engine.service', runtime: false, command: 'restart' });
+    units.push({ ...defaults, name: 'update-engine.service', runtime: false, command: 'restart' });
   }
   return units;
 }
@@ -276,20 +301,20 @@ function allUnits(config: CloudConfig): UnitConfig[] {
  * Corral has no etcd 0.4, so a config that uses the stock etcd.service gets etcd2.service, with the
  * translated settings.
  */
-function forEtcd2(unit: UnitConfig): UnitConfig {
-  const isWanted = !unit.mask && unit.command !== 'stop' && unit.content === '';
-  return unit.name === 'etcd.service' && isWanted ? { ...unit, name: 'etcd2.service' } : unit;
+function redirectToEtcd2(unit: UnitConfig): UnitConfig {
+  const wantsStockUnit = !unit.mask && unit.command !== 'stop' && unit.content === '';
+  return unit.name === 'etcd.service' && wantsStockUnit ? { ...unit, name: 'etcd2.service' } : unit;
 }
 
-function implicit(name: string, options: readonly Assignment[], line: number): UnitConfig {
+function implicitUnit(name: string, options: readonly Assignment[], line: number): UnitConfig {
   const lines = options.map(({ variable, value }) => `Environment="${variable}=${value}"\n`);
   const content = lines.length === 0 ? '' : `[Service]\n${lines.join('')}`;
   const dropIns = [{ name: '20-cloudinit.conf', content }];
-  const plain = { enable: false, content: '', command: '', mask: false, line };
-  return { ...plain, name, runtime: true, dropIns };
+  const defaults = { enable: false, content: '', command: '', mask: false, line };
+  return { ...defaults, name, runtime: true, dropIns };
 }
 
-function oemRelease(oem: ReadonlyMap<string, string>): string {
+function formatOemRelease(oem: ReadonlyMap<string, string>): string {
   const value = (key: string): string => oem.get(key) ?? '';
   const quoted = (key: string): string => JSON.stringify(value(key));
   return (
@@ -298,11 +323,11 @@ function oemRelease(oem: ReadonlyMap<string, string>): string {
   );
 }
 
-function textFile(path: string, content: string): Step {
+function textFileStep(path: string, content: string): Step {
   return { kind: 'file', path, bytes: Buffer.from(content), mode: 0o644, owner: '' };
 }
 
-function failed(message: string): CloudinitError {
+function applyError(message: string): CloudinitError {
   return new CloudinitError('E_APPLY', message);
 }
 
@@ -316,7 +341,7 @@ type NetworkStep =
   | { readonly kind: 'take-down'; readonly name: string }
   | { readonly kind: 'load-module'; readonly name: string; readonly options: readonly string[] };
 
-function clearWay({ interfaces, modules }: NetworkFiles): NetworkStep[] {
+function planNetworkPreparation({ interfaces, modules }: NetworkFiles): NetworkStep[] {
   return [
     ...interfaces.map((name) => ({ kind: 'take-down', name }) as const),
     ...modules.map((module) => ({ kind: 'load-module', ...module }) as const),
@@ -324,6 +349,6 @@ function clearWay({ interfaces, modules }: NetworkFiles): NetworkStep[] {
 }
 
 function networkUnits({ files }: NetworkFiles): UnitConfig[] {
-  const plain = { runtime: true, enable: false, command: '', mask: false, dropIns: [], line: 0 };
-  return files.map((file) => ({ ...plain, ...file }));
+  const defaults = { runtime: true, enable: false, command: '', mask: false, dropIns: [], line: 0 };
+  return files.map((file) => ({ ...defaults, ...file }));
 }

@@ -36,14 +36,14 @@ export type RootTargetOptions = {
 /** Throws a CloudinitError (E_APPLY) if `root` cannot be used or `sshKeyName` is invalid. */
 export function rootTarget(options: RootTargetOptions): Target {
   const { units, sshKeyName = 'coreos-cloudinit' } = options;
-  checkSetName(sshKeyName);
+  validateKeySetName(sshKeyName);
   const root = resolve(options.root);
   mkdirSync(root, { recursive: true });
-  if (units === undefined && isLaptop(root)) {
+  if (units === undefined && isNonCoreosSystemRoot(root)) {
     const message = `${options.root} is the root of this machine, which is not a CoreOS node`;
     throw new CloudinitError('E_APPLY', `${message}: use a separate directory`);
   }
-  const files = new Files(root);
+  const files = new DirectoryFiles(root);
   return {
     setHostname(name) {
       files.write('/etc/hostname', `${name}\n`, 0o644);
@@ -51,9 +51,9 @@ export function rootTarget(options: RootTargetOptions): Target {
     },
     hostname: () => Promise.resolve((files.read('/etc/hostname') ?? 'localhost').trim()),
     ensureUser: (user) => Promise.resolve(ensureUser(files, user)),
-    authorizeKeys(user, keys, set = sshKeyName) {
-      checkSetName(set);
-      authorizeKeys(files, user, set, keys);
+    authorizeKeys(user, keys, keySetName = sshKeyName) {
+      validateKeySetName(keySetName);
+      authorizeKeys(files, user, keySetName, keys);
       return Promise.resolve();
     },
     writeFile: ({ path, bytes, mode, owner }) =>
@@ -67,9 +67,9 @@ export function rootTarget(options: RootTargetOptions): Target {
     },
     unmask: (path) => Promise.resolve(unmask(root, path)),
     daemonReload: () => units?.daemonReload() ?? Promise.resolve(),
-    enable(unit, how) {
-      if (units !== undefined) return units.enable(unit, how);
-      enableUnit(root, unit, how);
+    enable(unit, enableOptions) {
+      if (units !== undefined) return units.enable(unit, enableOptions);
+      enableUnit(root, unit, enableOptions);
       return Promise.resolve();
     },
     command: (command, unit) => units?.command(command, unit) ?? Promise.resolve('skipped'),
@@ -78,7 +78,7 @@ export function rootTarget(options: RootTargetOptions): Target {
   };
 }
 
-function checkSetName(name: string): void {
+function validateKeySetName(name: string): void {
   if (isFileName(name)) return;
   throw new CloudinitError('E_APPLY', `"${name}" is not a valid name for a set of SSH keys`);
 }
@@ -87,14 +87,18 @@ function checkSetName(name: string): void {
  * Whether `root` is the real `/` (or a link to it) of a machine that is not CoreOS. A typo must not
  * reconfigure a developer's laptop.
  */
-function isLaptop(root: string): boolean {
-  const [own, machine] = [statSync(root), statSync('/')];
-  return own.dev === machine.dev && own.ino === machine.ino && !existsSync(coreosFolder);
+function isNonCoreosSystemRoot(root: string): boolean {
+  const [rootStats, systemRootStats] = [statSync(root), statSync('/')];
+  return (
+    rootStats.dev === systemRootStats.dev &&
+    rootStats.ino === systemRootStats.ino &&
+    !existsSync(coreosFolder)
+  );
 }
 
-class Files implements RootFiles {
+class DirectoryFiles implements RootFiles {
   readonly #root: string;
-  #staged = 0;
+  #tempFileCount = 0;
 
   constructor(root: string) {
     this.#root = root;
@@ -111,16 +115,16 @@ class Files implements RootFiles {
   }
 
   list(path: string): readonly string[] {
-    const folder = resolveBelow(this.#root, path);
-    return isThere(folder) ? readdirSync(folder).sort() : [];
+    const dir = resolveBelow(this.#root, path);
+    return isThere(dir) ? readdirSync(dir).sort() : [];
   }
 
   makeFolder(path: string, mode: number, owner = ''): void {
-    const folder = join(this.place(path));
-    if (isThere(folder)) return;
-    mkdirSync(folder, { mode });
-    chmodSync(folder, mode);
-    if (owner !== '') this.#changeOwner(folder, owner);
+    const dir = join(this.place(path));
+    if (isThere(dir)) return;
+    mkdirSync(dir, { mode });
+    chmodSync(dir, mode);
+    if (owner !== '') this.#changeOwner(dir, owner);
   }
 
   /**
@@ -132,16 +136,16 @@ class Files implements RootFiles {
     if (target === this.#root) {
       throw new CloudinitError('E_APPLY', `${path === '' ? '""' : path} is not a file path`);
     }
-    let folder = this.#root;
-    const below = dirname(target).slice(this.#root.length);
-    for (const part of below.split('/').filter((one) => one !== '')) {
-      folder = join(folder, part);
-      if (!isThere(folder)) {
-        mkdirSync(folder, { mode: 0o755 });
-        chmodSync(folder, 0o755);
-      } else if (!lstatSync(folder).isDirectory()) {
-        const shown = `/${folder.slice(this.#root.length).replace(/^\/+/, '')}`;
-        throw new CloudinitError('E_APPLY', `${shown} is not a directory`);
+    let dir = this.#root;
+    const relativeDir = dirname(target).slice(this.#root.length);
+    for (const segment of relativeDir.split('/').filter((name) => name !== '')) {
+      dir = join(dir, segment);
+      if (!isThere(dir)) {
+        mkdirSync(dir, { mode: 0o755 });
+        chmodSync(dir, 0o755);
+      } else if (!lstatSync(dir).isDirectory()) {
+        const displayPath = `/${dir.slice(this.#root.length).replace(/^\/+/, '')}`;
+        throw new CloudinitError('E_APPLY', `${displayPath} is not a directory`);
       }
     }
     return target;
@@ -154,20 +158,20 @@ class Files implements RootFiles {
    */
   write(path: string, bytes: Buffer | string, mode: number, owner = ''): string | undefined {
     const target = this.place(path);
-    if (owner === '' && holds(target, bytes, mode)) return undefined;
-    this.#staged += 1;
-    const name = `cloudinit-temp${process.pid}-${this.#staged}`;
-    const staged = join(dirname(target), name);
+    if (owner === '' && isUpToDate(target, bytes, mode)) return undefined;
+    this.#tempFileCount += 1;
+    const name = `cloudinit-temp${process.pid}-${this.#tempFileCount}`;
+    const tempPath = join(dirname(target), name);
     try {
-      rmSync(staged, { force: true });
-      writeFileSync(staged, bytes, { flag: 'wx', mode: 0o600 });
-      chmodSync(staged, mode);
-      const problem = owner === '' ? undefined : this.#changeOwner(staged, owner);
-      this.#moveOnto(target, staged, mode);
+      rmSync(tempPath, { force: true });
+      writeFileSync(tempPath, bytes, { flag: 'wx', mode: 0o600 });
+      chmodSync(tempPath, mode);
+      const problem = owner === '' ? undefined : this.#changeOwner(tempPath, owner);
+      this.#replaceFile(target, tempPath, mode);
       return problem;
     } catch (error) {
-      rmSync(staged, { force: true });
-      const message = `writing ${path} failed: ${basenameOnly(errorMessage(error), staged)}`;
+      rmSync(tempPath, { force: true });
+      const message = `writing ${path} failed: ${shortenPathInMessage(errorMessage(error), tempPath)}`;
       throw new CloudinitError('E_APPLY', message, { cause: error });
     }
   }
@@ -176,14 +180,14 @@ class Files implements RootFiles {
    * A bind-mounted file, such as a container's /etc/hosts, cannot be replaced by a rename, so it is
    * overwritten in place.
    */
-  #moveOnto(target: string, staged: string, mode: number): void {
+  #replaceFile(target: string, tempPath: string, mode: number): void {
     try {
-      renameSync(staged, target);
+      renameSync(tempPath, target);
     } catch (error) {
       if (systemErrorCode(error) !== 'EBUSY') throw error;
-      copyFileSync(staged, target);
+      copyFileSync(tempPath, target);
       chmodSync(target, mode);
-      rmSync(staged);
+      rmSync(tempPath);
     }
   }
 
@@ -193,9 +197,9 @@ class Files implements RootFiles {
     if (ids === undefined) {
       return `owner ${owner} does not exist under this root; the owner is left unchanged`;
     }
-    const now = lstatSync(path);
+    const stats = lstatSync(path);
     try {
-      chownSync(path, ids.uid ?? now.uid, ids.gid ?? now.gid);
+      chownSync(path, ids.uid ?? stats.uid, ids.gid ?? stats.gid);
       return undefined;
     } catch (error) {
       return `owner ${owner} cannot be set: ${systemErrorCode(error) ?? errorMessage(error)}`;
@@ -204,25 +208,25 @@ class Files implements RootFiles {
 }
 
 /** Whether `path` is a regular file that the current user owns and that has this content and mode. */
-function holds(path: string, bytes: Buffer | string, mode: number): boolean {
-  const now = lstatSync(path, { throwIfNoEntry: false });
-  const isOurs = now?.isFile() === true && now.uid === process.getuid?.();
-  if (!isOurs || now.size !== Buffer.byteLength(bytes)) return false;
-  return (now.mode & 0o7777) === mode && readFileSync(path).equals(Buffer.from(bytes));
+function isUpToDate(path: string, bytes: Buffer | string, mode: number): boolean {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  const isOwnedFile = stats?.isFile() === true && stats.uid === process.getuid?.();
+  if (!isOwnedFile || stats.size !== Buffer.byteLength(bytes)) return false;
+  return (stats.mode & 0o7777) === mode && readFileSync(path).equals(Buffer.from(bytes));
 }
 
-function basenameOnly(message: string, path: string): string {
+function shortenPathInMessage(message: string, path: string): string {
   return message.replaceAll(path, basename(path));
 }
 
 function unmask(root: string, path: string): 'done' | 'refused' {
-  const place = resolveBelow(root, path, { followLast: false });
-  if (!isThere(place)) return 'done';
-  const found = lstatSync(place);
-  const isMask = found.isSymbolicLink()
+  const unitPath = resolveBelow(root, path, { followLast: false });
+  if (!isThere(unitPath)) return 'done';
+  const stats = lstatSync(unitPath);
+  const isMask = stats.isSymbolicLink()
     ? resolveBelow(root, path) === join(root, 'dev/null')
-    : found.isCharacterDevice() || (found.isFile() && found.size === 0);
+    : stats.isCharacterDevice() || (stats.isFile() && stats.size === 0);
   if (!isMask) return 'refused';
-  rmSync(place);
+  rmSync(unitPath);
   return 'done';
 }

@@ -16,17 +16,17 @@ export async function runScript(
   log: (line: string) => void,
 ): Promise<void> {
   const bytes = Buffer.from(text);
-  const number = createHash('sha256').update(bytes).digest().readUIntBE(0, 6);
-  const path = posix.join('/', workspace, 'scripts', String(number));
+  const contentHash = createHash('sha256').update(bytes).digest().readUIntBE(0, 6);
+  const path = posix.join('/', workspace, 'scripts', String(contentHash));
   await target.writeFile({ path, bytes, mode: 0o744, owner: '' });
   if (target.startScript === undefined) {
     log(`Stored the script; it is not run with -root. On the machine, run: /bin/bash ${path}`);
     return;
   }
   const unit = `coreos-cloudinit-${randomPrng().below(1e9)}.service`;
-  const note = { path: posix.join(path, '../unit-name'), bytes: Buffer.from(unit) };
+  const unitNameFile = { path: posix.join(path, '../unit-name'), bytes: Buffer.from(unit) };
   // Record the unit name first, so that the file exists even if the unit fails to start.
-  await target.writeFile({ ...note, mode: 0o644, owner: '' });
+  await target.writeFile({ ...unitNameFile, mode: 0o644, owner: '' });
   log(`Creating transient systemd unit '${unit}'`);
   await target.startScript(path, unit);
 }

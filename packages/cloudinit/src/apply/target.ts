@@ -8,7 +8,7 @@ export interface Target extends UnitSetup {
   /** Creates the user, or sets the password of one that exists. */
   ensureUser(user: UserConfig): Promise<'created' | 'exists'>;
   /** Replaces the keys in the named key set. The default is the set that holds the user-data's keys. */
-  authorizeKeys(user: string, keys: readonly string[], set?: string): Promise<void>;
+  authorizeKeys(user: string, keys: readonly string[], keySetName?: string): Promise<void>;
   writeFile(file: {
     readonly path: string;
     readonly bytes: Buffer;

@@ -22,7 +22,7 @@ import { adviseOnValues } from './value-advice.js';
 export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Finding[] {
   const source = new Source(text);
   const coreos = valueOf(root, 'coreos');
-  const all = [
+  const advice = [
     ...adviseOnDocument(root, source),
     ...adviseOnDiscovery(config.discovery, source),
     ...adviseOnOldEtcd(coreos, config),
@@ -36,45 +36,51 @@ export function adviseOn(root: TreeNode, config: CloudConfig, text: string): Fin
     ...adviseOnUnits(root, text),
     ...adviseOnUnitTexts(root, source),
   ];
-  return all
-    .map(({ rule, at, message, hint }): Finding => {
-      const place = { ...at, referenceLine: at.line };
-      return { rule, severity: rules[rule].severity, ...place, message, hint };
+  return advice
+    .map(({ rule, at: position, message, hint }): Finding => {
+      const location = { ...position, referenceLine: position.line };
+      return { rule, severity: rules[rule].severity, ...location, message, hint };
     })
     .sort(byPlace);
 }
 
 /** Reports a missing or unfilled discovery URL. `corral up` fills it in, but other machines need a real one. */
 function adviseOnDiscovery(discovery: Discovery, source: Source): Advice[] {
-  const elsewhere = 'Corral fills this in for its own clusters; other machines need';
+  const hintPrefix = 'Corral fills this in for its own clusters; other machines need';
   if (discovery.kind === 'unfilled') {
     const { line, column, value, problem } = discovery;
-    const at = source.partOf({ at: { line, column } }, placeholderIn(value) ?? value);
-    const hint = `${elsewhere} a URL from a discovery service's /new?size=3`;
-    return [{ rule: 'unfilled-discovery', at, message: problem, hint }];
+    const position = source.partOf({ at: { line, column } }, placeholderIn(value) ?? value);
+    const hint = `${hintPrefix} a URL from a discovery service's /new?size=3`;
+    return [{ rule: 'unfilled-discovery', at: position, message: problem, hint }];
   }
   if (discovery.kind !== 'missing') return [];
   const { line, column } = discovery;
-  const written = source.line(line).slice(column - 1);
-  const isEmpty = /^["']?discovery["']?\s*:/.test(written);
-  const what = isEmpty ? 'discovery has no value' : 'neither discovery nor initial-cluster is set';
-  const message = `${what}: etcd2 cannot find its cluster`;
-  const hint = /^\S+:\s+#/.test(written)
+  const sourceText = source.line(line).slice(column - 1);
+  const isEmpty = /^["']?discovery["']?\s*:/.test(sourceText);
+  const summary = isEmpty
+    ? 'discovery has no value'
+    : 'neither discovery nor initial-cluster is set';
+  const message = `${summary}: etcd2 cannot find its cluster`;
+  const hint = /^\S+:\s+#/.test(sourceText)
     ? '"#" starts a comment: replace it with a URL'
-    : `${elsewhere} discovery: URL`;
+    : `${hintPrefix} discovery: URL`;
   return [{ rule: 'no-discovery', at: { line, column }, message, hint }];
 }
 
 function adviseOnOldEtcd(coreos: TreeNode | undefined, config: CloudConfig): Advice[] {
   const section = entryOf(coreos, 'etcd');
   if (section === undefined || config.etcd.length === 0) return [];
-  const at = section.keyAt;
-  const what = 'these settings are for etcd 0.4, but Corral runs only etcd2';
+  const position = section.keyAt;
+  const summary = 'these settings are for etcd 0.4, but Corral runs only etcd2';
   if (!config.isForOldEtcd) {
-    return [{ rule: 'old-etcd', at, message: `${what}: the etcd2 section is used instead` }];
+    return [
+      { rule: 'old-etcd', at: position, message: `${summary}: the etcd2 section is used instead` },
+    ];
   }
   const hint = ['write instead:', ...etcd2Section(config.etcd2)].join('\n');
-  return [{ rule: 'old-etcd', at, message: `${what}, so they are translated for it`, hint }];
+  return [
+    { rule: 'old-etcd', at: position, message: `${summary}, so they are translated for it`, hint },
+  ];
 }
 
 /** On CoreOS, a section never starts its service. A Corral node starts etcd2 anyway. */
@@ -107,11 +113,11 @@ function adviseOnMetadata(fleet: TreeNode | undefined, source: Source): Advice[]
     const message = text.includes('=')
       ? `"${text}" is not a single KEY=VALUE pair`
       : `"${text}" is not KEY=VALUE, so fleet ignores it`;
-    const words = text.split(/[\s;]+/);
+    const pairs = text.split(/[\s;]+/);
     const hint = /^[\w-]+\s*:\s*\S+$/.test(text)
       ? `write ${text.replace(/\s*:\s*/, '=')}`
-      : words.length > 1 && words.every((word) => /^[^=]+=[^=]+$/.test(word))
-        ? `separate the entries with commas: ${words.join(',')}`
+      : pairs.length > 1 && pairs.every((pair) => /^[^=]+=[^=]+$/.test(pair))
+        ? `separate the entries with commas: ${pairs.join(',')}`
         : 'write role=web, for example';
     return [{ rule: 'fleet-metadata', at: source.partOf(node, text), message, hint }];
   });

@@ -19,7 +19,7 @@ export type Check = {
  * Maps a rule to the rules that describe the same problem better. Its finding is dropped if one of
  * them has a finding at the same position.
  */
-const saidBetter: Partial<Record<RuleId, readonly RuleId[]>> = {
+const supersededBy: Partial<Record<RuleId, readonly RuleId[]>> = {
   'misplaced-key': ['unknown-key'],
   'discovery-url': ['unfilled-discovery', 'no-discovery'],
   'wrong-type': ['no-discovery'],
@@ -32,11 +32,11 @@ export function checkUserData(text: string, options: ParseOptions = {}): Check {
 /** Like `checkUserData`, for text that has already been parsed. */
 export function checkParsed(data: UserData, text: string): Check {
   const lines = textLines(text);
-  const findings = [...allFindings(data), ...foreign(data)].map((one) => ({
-    ...one,
+  const findings = [...allFindings(data), ...rejectUnsupportedKind(data)].map((finding) => ({
+    ...finding,
     // An unknown key makes Corral refuse to boot, whereas the original only warns.
-    severity: one.rule === 'unknown-key' ? ('error' as const) : one.severity,
-    endColumn: one.endColumn ?? endOfWord(lines[one.line - 1] ?? '', one.column),
+    severity: finding.rule === 'unknown-key' ? ('error' as const) : finding.severity,
+    endColumn: finding.endColumn ?? endOfWord(lines[finding.line - 1] ?? '', finding.column),
   }));
   return {
     kind: data.kind,
@@ -49,42 +49,49 @@ export function checkParsed(data: UserData, text: string): Check {
 export function allFindings(data: UserData): readonly Finding[] {
   const advice = data.kind === 'cloud-config' ? data.advice : [];
   const sorted = [...data.findings, ...advice].sort(byPlace);
-  const all: Finding[] = [];
+  const findings: Finding[] = [];
   // Only findings on the same line can be duplicates, so deduplicate line by line.
-  for (let begin = 0, end = 0; begin < sorted.length; begin = end) {
-    while (end < sorted.length && sorted[end]?.line === sorted[begin]?.line) end += 1;
-    const ofLine = sorted.slice(begin, end);
-    for (const one of ofLine.length === 1 ? ofLine : withoutDoubles(ofLine)) all.push(one);
+  for (let start = 0, end = 0; start < sorted.length; start = end) {
+    while (end < sorted.length && sorted[end]?.line === sorted[start]?.line) end += 1;
+    const sameLineFindings = sorted.slice(start, end);
+    for (const finding of sameLineFindings.length === 1
+      ? sameLineFindings
+      : deduplicate(sameLineFindings))
+      findings.push(finding);
   }
-  return all;
+  return findings;
 }
 
 /** Reports an error for the kinds of user-data that CoreOS accepts but a Corral cluster does not. */
-function foreign({ kind }: UserData): readonly Finding[] {
-  const what = { script: 'a script', ignition: 'an Ignition config', empty: 'empty' };
+function rejectUnsupportedKind({ kind }: UserData): readonly Finding[] {
+  const descriptions = { script: 'a script', ignition: 'an Ignition config', empty: 'empty' };
   if (kind === 'cloud-config' || kind === 'error') return [];
-  const cures = {
+  const hints = {
     script: 'install it with write_files, and run it from a unit',
     ignition: 'convert it to users, write_files and coreos, after a #cloud-config line',
     empty: 'a cloud-config begins with the line #cloud-config',
   };
-  const message = `this is ${what[kind]}, but Corral needs a cloud-config to boot a node`;
-  const place = { line: 1, column: 1, referenceLine: 1 };
-  return [{ rule: 'no-cloud-config', severity: 'error', ...place, message, hint: cures[kind] }];
+  const message = `this is ${descriptions[kind]}, but Corral needs a cloud-config to boot a node`;
+  const location = { line: 1, column: 1, referenceLine: 1 };
+  return [{ rule: 'no-cloud-config', severity: 'error', ...location, message, hint: hints[kind] }];
 }
 
-function withoutDoubles(findings: readonly Finding[]): Finding[] {
+function deduplicate(findings: readonly Finding[]): Finding[] {
   // 'unfilled-discovery' ignores the column, because it points at the URL, while the finding that
   // it supersedes points at the key.
-  const placeOf = ({ line, column }: Finding, rule: RuleId): string =>
+  const toLocationKey = ({ line, column }: Finding, rule: RuleId): string =>
     `${line}:${rule === 'unfilled-discovery' ? '' : column} ${rule}`;
-  const rulesAt = new Set(findings.map((one) => placeOf(one, one.rule)));
-  const told = new Set<string>();
-  return findings.filter((one) => {
-    if (saidBetter[one.rule]?.some((other) => rulesAt.has(placeOf(one, other))) === true) {
+  const locationKeys = new Set(findings.map((finding) => toLocationKey(finding, finding.rule)));
+  const seen = new Set<string>();
+  return findings.filter((finding) => {
+    if (
+      supersededBy[finding.rule]?.some((betterRule) =>
+        locationKeys.has(toLocationKey(finding, betterRule)),
+      ) === true
+    ) {
       return false;
     }
-    const words = `${placeOf(one, one.rule)} ${one.message}`;
-    return !told.has(words) && told.add(words);
+    const messageKey = `${toLocationKey(finding, finding.rule)} ${finding.message}`;
+    return !seen.has(messageKey) && seen.add(messageKey);
   });
 }

@@ -28,26 +28,26 @@ export function byPlace(a: Finding, b: Finding): number {
 }
 
 /** Up to this many identical findings are shown individually. */
-const equalPicturesMax = 20;
+const identicalFindingsShownMax = 20;
 
 /** A finding to display. `others` holds the line numbers of the identical findings that it represents. */
-export type Shown = { readonly finding: Finding; readonly others: readonly number[] };
+export type FindingGroup = { readonly finding: Finding; readonly others: readonly number[] };
 
 /**
  * If more than `identicalFindingsShownMax` findings have the same message and hint, collapses them
  * into the first one.
  */
-export function shownFindings(findings: readonly Finding[]): readonly Shown[] {
+export function shownFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, Finding[]>();
-  const groupOf = findings.map((one) => {
-    const words = `${one.message}\n${one.hint ?? ''}`;
-    const group = groups.get(words) ?? [];
-    if (group.push(one) === 1) groups.set(words, group);
+  const groupByIndex = findings.map((finding) => {
+    const groupKey = `${finding.message}\n${finding.hint ?? ''}`;
+    const group = groups.get(groupKey) ?? [];
+    if (group.push(finding) === 1) groups.set(groupKey, group);
     return group;
   });
-  return findings.flatMap((finding, i): Shown[] => {
-    const group = groupOf[i] ?? [];
-    if (group.length <= equalPicturesMax) return [{ finding, others: [] }];
+  return findings.flatMap((finding, i): FindingGroup[] => {
+    const group = groupByIndex[i] ?? [];
+    if (group.length <= identicalFindingsShownMax) return [{ finding, others: [] }];
     if (group[0] !== finding) return [];
     return [{ finding, others: group.slice(1).map(({ line }) => line) }];
   });
@@ -61,11 +61,11 @@ const lineLengthMax = 2_000;
 const excerptLength = 160;
 
 /** The leading ellipsis replaces the first character of the excerpt, so that columns stay aligned. */
-function excerpt(line: string, from: number): string {
+function truncateLine(line: string, from: number): string {
   if (line.length <= lineLengthMax) return line;
   const end = from + excerptLength;
-  const part = from === 0 ? line.slice(0, end) : `…${line.slice(from + 1, end)}`;
-  return end < line.length ? `${part}…` : part;
+  const visiblePart = from === 0 ? line.slice(0, end) : `…${line.slice(from + 1, end)}`;
+  return end < line.length ? `${visiblePart}…` : visiblePart;
 }
 
 /**
@@ -76,38 +76,41 @@ export function renderPretty(
   finding: Finding,
   text: string,
   file: string,
-  others: readonly number[] = [],
+  otherLineNumbers: readonly number[] = [],
 ): string {
   const { line, column, severity, message, hint } = finding;
   const lines = textLines(text);
-  const place = line === 0 ? file : `${file}:${line}:${column}`;
-  const out = [escapeControls(`${place}  ${severity}: ${message}`)];
+  const location = line === 0 ? file : `${file}:${line}:${column}`;
+  const output = [escapeControls(`${location}  ${severity}: ${message}`)];
   const width = String(line).length;
-  const skipped =
+  const skippedColumns =
     (lines[line - 1] ?? '').length > lineLengthMax
       ? Math.max(0, column - 1 - excerptLength / 2)
       : 0;
-  for (const number of [line - 1, line]) {
-    const source = lines[number - 1];
-    if (number < 1 || source === undefined) continue;
-    out.push(
-      `  ${String(number).padStart(width)} | ${visible(excerpt(source, number === line ? skipped : 0))}`.trimEnd(),
+  for (const lineNumber of [line - 1, line]) {
+    const source = lines[lineNumber - 1];
+    if (lineNumber < 1 || source === undefined) continue;
+    output.push(
+      `  ${String(lineNumber).padStart(width)} | ${sanitizeLine(truncateLine(source, lineNumber === line ? skippedColumns : 0))}`.trimEnd(),
     );
   }
   if (line > 0) {
     const { endColumn = endOfWord(lines[line - 1] ?? '', column) } = finding;
-    const mark = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
-    const [advice = '', ...below] = hint?.split('\n').map(escapeControls) ?? [];
+    const carets = '^'.repeat(Math.min(endColumn - column, lineLengthMax));
+    const [firstHintLine = '', ...otherHintLines] = hint?.split('\n').map(escapeControls) ?? [];
     const margin = `  ${' '.repeat(width)} |`;
-    const marked = `${' '.repeat(Math.max(0, column - 1 - skipped))}${mark} ${advice}`;
-    out.push(`${margin} ${marked}`.trimEnd(), ...below.map((text) => `${margin} ${text}`));
+    const caretLine = `${' '.repeat(Math.max(0, column - 1 - skippedColumns))}${carets} ${firstHintLine}`;
+    output.push(
+      `${margin} ${caretLine}`.trimEnd(),
+      ...otherHintLines.map((text) => `${margin} ${text}`),
+    );
   }
-  if (others.length > 0) {
-    const places = [...new Set(others)];
-    const where = `${places.length === 1 ? 'line' : 'lines'} ${places.join(', ')}`;
-    out.push(`  ${others.length} more like this on ${where}`);
+  if (otherLineNumbers.length > 0) {
+    const otherLines = [...new Set(otherLineNumbers)];
+    const lineList = `${otherLines.length === 1 ? 'line' : 'lines'} ${otherLines.join(', ')}`;
+    output.push(`  ${otherLineNumbers.length} more like this on ${lineList}`);
   }
-  return out.join('\n');
+  return output.join('\n');
 }
 
 /** Returns the column after the word that starts at `column`. The word is at least one character long. */
@@ -118,7 +121,7 @@ export function endOfWord(line: string, column: number): number {
 }
 
 /** Replaces each tab with one space, so that the carets line up, and each control character with "?". */
-function visible(line: string): string {
+function sanitizeLine(line: string): string {
   if (/^[ -~]*$/.test(line)) return line;
   return line.replaceAll('\t', ' ').replace(/\p{Cc}/gu, '?');
 }

@@ -10,38 +10,38 @@ export function adviseOnItems(root: TreeNode): Advice[] {
   return [
     ...adviseOnUsers(itemsOf(root, 'users')),
     ...adviseOnGroups(itemsOf(root, 'users')),
-    ...adviseOnKeysBelow(root),
+    ...adviseOnNestedSshKeys(root),
     ...adviseOnFiles(itemsOf(root, 'write_files')),
-    ...adviseOnHosts(valueOf(root, 'manage_etc_hosts')),
+    ...adviseOnEtcHosts(valueOf(root, 'manage_etc_hosts')),
   ];
 }
 
 function adviseOnFiles(files: readonly TreeNode[]): Advice[] {
-  const lines = new Map<string, number>();
+  const lineByPath = new Map<string, number>();
   return files.flatMap((file): Advice[] => {
     const path = textOf(file, 'path');
     if (path === '') return [{ rule: 'file-path', at: file.at, message: 'this file has no path' }];
-    const at = valueOf(file, 'path')?.at ?? file.at;
-    const real = posix.normalize(`/${path}`).replace(/^\/+/, '/');
-    if (real.endsWith('/')) {
+    const position = valueOf(file, 'path')?.at ?? file.at;
+    const normalizedPath = posix.normalize(`/${path}`).replace(/^\/+/, '/');
+    if (normalizedPath.endsWith('/')) {
       const message = `"${path}" is not a file path`;
-      return [{ rule: 'file-path', at, message, hint: 'use path: /DIR/NAME' }];
+      return [{ rule: 'file-path', at: position, message, hint: 'use path: /DIR/NAME' }];
     }
-    const first = lines.get(real);
-    lines.set(real, at.line);
-    if (first !== undefined) {
-      const message = `${real} also appears on line ${first}: this entry overrides it`;
-      return [{ rule: 'file-given-twice', at, message, hint: 'remove one of them' }];
+    const previousLine = lineByPath.get(normalizedPath);
+    lineByPath.set(normalizedPath, position.line);
+    if (previousLine !== undefined) {
+      const message = `${normalizedPath} also appears on line ${previousLine}: this entry overrides it`;
+      return [{ rule: 'file-given-twice', at: position, message, hint: 'remove one of them' }];
     }
     // Detect two paths that a tool or a typo has concatenated, such as /etc/etc/hosts.
-    const [, top = '', rest = ''] = /^(\/[^/]+)\/{1,2}(.*)$/.exec(path) ?? [];
-    if (top === '' || !`/${rest}`.startsWith(`${top}/`)) return [];
-    const message = `this path resolves to ${real}`;
-    return [{ rule: 'file-path', at, message, hint: `did you mean /${rest}?` }];
+    const [, topDir = '', rest = ''] = /^(\/[^/]+)\/{1,2}(.*)$/.exec(path) ?? [];
+    if (topDir === '' || !`/${rest}`.startsWith(`${topDir}/`)) return [];
+    const message = `this path resolves to ${normalizedPath}`;
+    return [{ rule: 'file-path', at: position, message, hint: `did you mean /${rest}?` }];
   });
 }
 
-function adviseOnHosts(value: TreeNode | undefined): Advice[] {
+function adviseOnEtcHosts(value: TreeNode | undefined): Advice[] {
   if (value?.kind !== 'scalar' || ['', 'localhost'].includes(value.text)) return [];
   const message = `"${value.text}" is not a valid value for manage_etc_hosts`;
   return [{ rule: 'etc-hosts', at: value.at, message, hint: 'use localhost, or remove the key' }];
@@ -51,17 +51,17 @@ function adviseOnUsers(users: readonly TreeNode[]): Advice[] {
   return users.flatMap((user, i) => {
     if (textOf(user, 'name') !== '') return [];
     const message = 'this user has no name and is skipped';
-    const before = textOf(users[i - 1], 'name');
+    const previousName = textOf(users[i - 1], 'name');
     const hint =
-      before === ''
+      previousName === ''
         ? 'add name: NAME'
-        : `if these settings belong to "${before}", remove the hyphen`;
+        : `if these settings belong to "${previousName}", remove the hyphen`;
     return [{ rule: 'user-name', at: user.at, message, hint }];
   });
 }
 
 /** Groups that exist on CoreOS or on other common systems. */
-const groups =
+const standardGroups =
   'root bin daemon sys adm tty disk lp mem kmem wheel floppy mail news uucp man cron console audio cdrom dialout ' +
   'tape video cdrw usb users utmp nogroup nobody sudo docker core kvm input render staff games systemd-journal ' +
   'systemd-network systemd-resolve systemd-timesync etcd fleet rkt rkt-admin';
@@ -71,18 +71,21 @@ const groups =
  * users may join.
  */
 function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
-  const known = new Set(groups.split(' '));
+  const knownGroups = new Set(standardGroups.split(' '));
   return users.flatMap((user) => {
     const list = valueOf(user, 'groups');
-    const named = [...(list?.kind === 'list' ? list.items : []), valueOf(user, 'primary_group')];
+    const groupNodes = [
+      ...(list?.kind === 'list' ? list.items : []),
+      valueOf(user, 'primary_group'),
+    ];
     const name = textOf(user, 'name');
-    const advice = named.flatMap((group): Advice[] => {
-      if (group?.kind !== 'scalar' || group.text === '' || known.has(group.text)) return [];
+    const advice = groupNodes.flatMap((group): Advice[] => {
+      if (group?.kind !== 'scalar' || group.text === '' || knownGroups.has(group.text)) return [];
       const message = `group "${group.text}" does not exist, so user ${name} is not created`;
       const hint = 'remove it, or use an existing group such as docker or sudo';
       return [{ rule: 'user-group', at: group.at, message, hint }];
     });
-    known.add(name);
+    knownGroups.add(name);
     return advice;
   });
 }
@@ -91,20 +94,20 @@ function adviseOnGroups(users: readonly TreeNode[]): Advice[] {
  * Checks ssh_authorized_keys at any depth, even where it is misplaced, because an invalid key stays
  * invalid once it is moved.
  */
-function adviseOnKeysBelow(node: TreeNode): Advice[] {
-  if (node.kind === 'list') return node.items.flatMap(adviseOnKeysBelow);
+function adviseOnNestedSshKeys(node: TreeNode): Advice[] {
+  if (node.kind === 'list') return node.items.flatMap(adviseOnNestedSshKeys);
   if (node.kind !== 'map') return [];
   return node.entries.flatMap(({ key, value }) =>
-    key === 'ssh_authorized_keys' ? adviseOnKeys(value) : adviseOnKeysBelow(value),
+    key === 'ssh_authorized_keys' ? adviseOnSshKeys(value) : adviseOnNestedSshKeys(value),
   );
 }
 
-function adviseOnKeys(keys: TreeNode): Advice[] {
+function adviseOnSshKeys(keys: TreeNode): Advice[] {
   const items = keys.kind === 'list' ? keys.items : [];
   return items.flatMap((key): Advice[] => {
-    const why = key.kind === 'scalar' ? whyNoKey(key.text) : 'it is empty';
-    if (why === undefined) return [];
+    const reason = key.kind === 'scalar' ? whyNoKey(key.text) : 'it is empty';
+    if (reason === undefined) return [];
     const hint = 'copy the whole line from a public key file such as ~/.ssh/id_ed25519.pub';
-    return [{ rule: 'ssh-key', at: key.at, message: `invalid SSH key: ${why}`, hint }];
+    return [{ rule: 'ssh-key', at: key.at, message: `invalid SSH key: ${reason}`, hint }];
   });
 }

@@ -5,21 +5,21 @@ import type { Schema } from '../config/schema.js';
 import type { TreeNode } from '../read/tree-node.js';
 
 /** Container Linux Config keys, with hints that name their cloud-config equivalents. */
-const containerLinux: ReadonlyMap<string, string> = new Map([
+const containerLinuxHints: ReadonlyMap<string, string> = new Map([
   ['passwd', 'a cloud-config uses "users:" at the top level'],
   ['systemd', 'a cloud-config uses "units:" under "coreos:"'],
   ['storage', 'a cloud-config uses "write_files:" at the top level'],
   ['networkd', 'a cloud-config uses "units:" under "coreos:", also for NAME.network'],
 ]);
 /** Keys of etcd 0.4, and their names in etcd2. */
-const renamed: ReadonlyMap<string, string> = new Map([
+const etcd2KeyByOldKey: ReadonlyMap<string, string> = new Map([
   ['addr', 'advertise-client-urls'],
   ['bind_addr', 'listen-client-urls'],
   ['peer_addr', 'initial-advertise-peer-urls'],
   ['peer_bind_addr', 'listen-peer-urls'],
 ]);
 /** Keys that cloud-init supports on other systems. The last line lists the keys of its `users` entries. */
-const otherSystems = new Set(
+const cloudInitKeys = new Set(
   (
     'apt bootcmd chpasswd disk_setup fs_setup groups locale mounts ntp package_update ' +
     'package_upgrade packages power_state runcmd ssh_pwauth swap timezone ' +
@@ -31,62 +31,64 @@ const otherSystems = new Set(
  * The paths of the sections in which each key is valid. A key that is valid in more than two
  * sections gets no hint.
  */
-const places = placesBelow(cloudConfigSchema, []);
+const parentPathsByKey = collectParentPaths(cloudConfigSchema, []);
 
-function placesBelow(
+function collectParentPaths(
   schema: Schema,
   path: readonly string[],
-  found = new Map<string, (readonly string[])[]>(),
+  pathsByKey = new Map<string, (readonly string[])[]>(),
 ): ReadonlyMap<string, readonly (readonly string[])[]> {
-  if (schema.kind === 'list') return placesBelow(schema.of, path, found);
-  if (schema.kind !== 'map') return found;
+  if (schema.kind === 'list') return collectParentPaths(schema.of, path, pathsByKey);
+  if (schema.kind !== 'map') return pathsByKey;
   for (const [key, value] of schema.keys) {
     // Never recommend the `etcd` section, because Corral does not run etcd 0.4.
-    if (path[1] !== 'etcd') found.set(key, [...(found.get(key) ?? []), path]);
-    placesBelow(value, [...path, key], found);
+    if (path[1] !== 'etcd') pathsByKey.set(key, [...(pathsByKey.get(key) ?? []), path]);
+    collectParentPaths(value, [...path, key], pathsByKey);
   }
-  return found;
+  return pathsByKey;
 }
 
 /** Suggests where a key belongs that is unknown under `parent`. `parent` is undefined at the top level. */
 export function placeHint(key: string, parent: string | undefined): string | undefined {
-  const other = parent === undefined ? containerLinux.get(key) : undefined;
-  if (other !== undefined) return other;
-  const next = parent === 'etcd2' ? renamed.get(key) : undefined;
-  if (next !== undefined) return `this key is for etcd 0.4: etcd2 uses ${next}`;
-  const known = places.get(key) ?? [];
-  const [place, second, third] = known;
-  if (place !== undefined && third === undefined) {
-    if (known.some((one) => one.length === 0)) return 'it belongs at the top level';
-    const names = [place, second].flatMap((one) => (one === undefined ? [] : nameOf(one)));
+  const containerLinuxHint = parent === undefined ? containerLinuxHints.get(key) : undefined;
+  if (containerLinuxHint !== undefined) return containerLinuxHint;
+  const etcd2Key = parent === 'etcd2' ? etcd2KeyByOldKey.get(key) : undefined;
+  if (etcd2Key !== undefined) return `this key is for etcd 0.4: etcd2 uses ${etcd2Key}`;
+  const parentPaths = parentPathsByKey.get(key) ?? [];
+  const [first, second, third] = parentPaths;
+  if (first !== undefined && third === undefined) {
+    if (parentPaths.some((path) => path.length === 0)) return 'it belongs at the top level';
+    const names = [first, second].flatMap((path) =>
+      path === undefined ? [] : formatKeyPath(path),
+    );
     return `it belongs under ${names.join(' or ')}`;
   }
-  if (!otherSystems.has(key)) return undefined;
+  if (!cloudInitKeys.has(key)) return undefined;
   return "this cloud-init key is for other systems; CoreOS doesn't support it";
 }
 
-function nameOf(path: readonly string[]): string {
+function formatKeyPath(path: readonly string[]): string {
   return `"${path.map((key) => `${key.replaceAll('_', '-')}:`).join(' ')}"`;
 }
 
 /** `firstChar` is the first character of the source text after the key. */
-export function typeHint(node: TreeNode, schema: Schema, begin: string | undefined): string {
+export function typeHint(node: TreeNode, schema: Schema, firstChar: string | undefined): string {
   if (node.kind === 'null') {
-    return begin === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';
+    return firstChar === '#' ? 'it is empty: "#" starts a comment' : 'it is empty';
   }
-  const strange = node.kind === 'map' ? lookalike(node.entries[0]?.key ?? '') : undefined;
-  if (strange !== undefined) return `its first line contains ${strange}: retype it`;
+  const lookalikeName = node.kind === 'map' ? lookalike(node.entries[0]?.key ?? '') : undefined;
+  if (lookalikeName !== undefined) return `its first line contains ${lookalikeName}: retype it`;
   if (schema.kind === 'int' && node.kind === 'scalar' && node.type === 'float') {
-    return `${wanted.int}: this value is read as ${Math.trunc(Number(node.value))}`;
+    return `${hintByKind.int}: this value is read as ${Math.trunc(Number(node.value))}`;
   }
   const isQuoted =
-    node.kind === 'scalar' && node.type === 'string' && (begin === '"' || begin === "'");
-  const isPlain = schema.kind !== 'list' && schema.kind !== 'map';
-  const cure = isQuoted && isPlain ? 'write it without quotes' : wanted[schema.kind];
-  return `${cure}. The current value is ignored`;
+    node.kind === 'scalar' && node.type === 'string' && (firstChar === '"' || firstChar === "'");
+  const isScalar = schema.kind !== 'list' && schema.kind !== 'map';
+  const fix = isQuoted && isScalar ? 'write it without quotes' : hintByKind[schema.kind];
+  return `${fix}. The current value is ignored`;
 }
 
-const wanted: Readonly<Record<Schema['kind'], string>> = {
+const hintByKind: Readonly<Record<Schema['kind'], string>> = {
   string: 'write a single value',
   bool: 'write true or false',
   int: 'write a whole number',
@@ -107,10 +109,10 @@ export function valueHint(key: string, text: string, pattern: RegExp): string | 
     .exec(pattern.source)?.[1]
     ?.replaceAll('\\', '')
     .split('|');
-  const plain = text
+  const normalized = text
     .normalize('NFKC')
     .toLowerCase()
     .replace(/(?<![\s.])[\s.]+$/, '');
-  if (values?.includes(plain) === true) return `did you mean ${plain}?`;
+  if (values?.includes(normalized) === true) return `did you mean ${normalized}?`;
   return values && `valid values: ${values.join(', ')}`;
 }

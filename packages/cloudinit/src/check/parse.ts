@@ -45,21 +45,26 @@ export type ParseOptions = {
  * initialize/user_data.go)
  */
 export function parseUserData(
-  given: string,
+  input: string,
   { rules = '1.9.3', notes: savedNotes = [], withHints = true }: ParseOptions = {},
 ): UserData {
-  if (given === '') return { kind: 'empty', findings: [] };
-  if (given.startsWith('#!')) return { kind: 'script', findings: [] };
-  const unwrapped = unwrap(given);
+  if (input === '') return { kind: 'empty', findings: [] };
+  if (input.startsWith('#!')) return { kind: 'script', findings: [] };
+  const unwrapped = unwrap(input);
   if (unwrapped === undefined) {
-    if (isIgnition(given)) return { kind: 'ignition', findings: [] };
-    return { kind: 'error', findings: [noHeader(given)], isYaml: false };
+    if (isIgnition(input)) return { kind: 'ignition', findings: [] };
+    return { kind: 'error', findings: [missingHeaderFinding(input)], isYaml: false };
   }
   const { text, notes } = unwrapped;
   const tree = readTree(text);
   if (!tree.ok) {
-    const { rule, message, at, referenceLine, referenceMessage, hint } = tree.problem;
-    const finding = { ...failure(rule, message, at), referenceLine, referenceMessage, hint };
+    const { rule, message, at: position, referenceLine, referenceMessage, hint } = tree.problem;
+    const finding = {
+      ...errorFinding(rule, message, position),
+      referenceLine,
+      referenceMessage,
+      hint,
+    };
     return { kind: 'error', findings: [finding], isYaml: true };
   }
   let config: CloudConfig | undefined;
@@ -78,7 +83,7 @@ export function parseUserData(
      */
     get advice() {
       advice ??= [
-        ...[...savedNotes, ...notes].map(noteFinding),
+        ...[...savedNotes, ...notes].map(noteToFinding),
         ...adviseOn(tree.root, this.config, text),
       ].sort(byPlace);
       return advice;
@@ -86,30 +91,30 @@ export function parseUserData(
   };
 }
 
-function noHeader(text: string): Finding {
+function missingHeaderFinding(text: string): Finding {
   const message = 'must be "#cloud-config" or begin with "#!"';
-  return { ...failure('header', message, { line: 1, column: 1 }), hint: headerHint(text) };
+  return { ...errorFinding('header', message, { line: 1, column: 1 }), hint: headerHint(text) };
 }
 
 /** Returns a hint if the text looks like an intended cloud-config with a missing or malformed header. */
 function headerHint(text: string): string | undefined {
   const lines = textLines(text);
-  const line = lines.findIndex((one) => /^\W*cloud-config\b/i.test(one)) + 1;
+  const line = lines.findIndex((sourceLine) => /^\W*cloud-config\b/i.test(sourceLine)) + 1;
   if (line > 1) return `the header is on line ${line}: move it to the first line`;
   if (line === 1) {
-    const strange = findLookalike(lines[0] ?? '');
-    if (strange !== undefined) return `this line contains ${nameCharacter(strange)}`;
+    const lookalike = findLookalike(lines[0] ?? '');
+    if (lookalike !== undefined) return `this line contains ${nameCharacter(lookalike)}`;
     return 'write exactly #cloud-config, with nothing else on the line';
   }
   const isConfig = /^(coreos|hostname|users|write[_-]files|ssh[_-]authorized[_-]keys):/m.test(text);
   return isConfig ? 'add #cloud-config as the first line' : undefined;
 }
 
-function failure(rule: RuleId, message: string, at: Position): Finding {
-  const place = { ...at, referenceLine: at.line };
-  return { rule, severity: 'error', ...place, message, hint: undefined };
+function errorFinding(rule: RuleId, message: string, position: Position): Finding {
+  const location = { ...position, referenceLine: position.line };
+  return { rule, severity: 'error', ...location, message, hint: undefined };
 }
 
-function noteFinding({ rule, message, ...at }: Note): Finding {
-  return { ...failure(rule, message, at), severity: 'warning' };
+function noteToFinding({ rule, message, ...position }: Note): Finding {
+  return { ...errorFinding(rule, message, position), severity: 'warning' };
 }

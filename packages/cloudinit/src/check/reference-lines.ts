@@ -17,25 +17,25 @@ export type Path = {
 /** Finds the line of a node the way coreos-cloudinit 1.9.3 does. */
 export class ReferenceLines {
   /** Maps the text before a line's first colon to the 1-based numbers of such lines, in ascending order. */
-  readonly #keys = new Map<string, number[]>();
-  readonly #hyphens: number[] = [];
+  readonly #linesByKey = new Map<string, number[]>();
+  readonly #listItemLines: number[] = [];
 
   constructor(text: string) {
-    let number = 0;
+    let lineNumber = 0;
     for (const line of textLines(text)) {
-      number += 1;
-      let begin = 0;
-      while (line[begin] === ' ') begin += 1;
-      if (line[begin] === '-') {
-        this.#hyphens.push(number);
-        begin += line[begin + 1] === ' ' ? 2 : 1;
+      lineNumber += 1;
+      let start = 0;
+      while (line[start] === ' ') start += 1;
+      if (line[start] === '-') {
+        this.#listItemLines.push(lineNumber);
+        start += line[start + 1] === ' ' ? 2 : 1;
       }
-      const colon = line.indexOf(':', begin);
+      const colon = line.indexOf(':', start);
       if (colon < 0) continue;
-      const key = line.slice(begin, colon);
-      const known = this.#keys.get(key);
-      if (known === undefined) this.#keys.set(key, [number]);
-      else known.push(number);
+      const key = line.slice(start, colon);
+      const keyLines = this.#linesByKey.get(key);
+      if (keyLines === undefined) this.#linesByKey.set(key, [lineNumber]);
+      else keyLines.push(lineNumber);
     }
   }
 
@@ -45,24 +45,24 @@ export class ReferenceLines {
     return path.referenceLine;
   }
 
-  #find({ part, above }: Path): number {
-    const from = above === undefined ? 1 : this.lineOf(above);
-    if (from === 0 || part === undefined) return 0;
+  #find({ part, above: parent }: Path): number {
+    const startLine = parent === undefined ? 1 : this.lineOf(parent);
+    if (startLine === 0 || part === undefined) return 0;
     if (typeof part === 'string') {
-      const lines = this.#keys.get(part) ?? [];
-      return lines[firstFrom(lines, from)] ?? 0;
+      const lines = this.#linesByKey.get(part) ?? [];
+      return lines[lowerBound(lines, startLine)] ?? 0;
     }
-    return this.#hyphens[firstFrom(this.#hyphens, from) + part] ?? 0;
+    return this.#listItemLines[lowerBound(this.#listItemLines, startLine) + part] ?? 0;
   }
 }
 
 /** Binary search for the index of the first entry in the sorted `lines` that is at least `startLine`. */
-function firstFrom(lines: readonly number[], from: number): number {
+function lowerBound(lines: readonly number[], startLine: number): number {
   let low = 0;
   let high = lines.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((lines[middle] ?? 0) < from) low = middle + 1;
+    if ((lines[middle] ?? 0) < startLine) low = middle + 1;
     else high = middle;
   }
   return low;

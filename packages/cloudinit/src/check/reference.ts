@@ -12,21 +12,21 @@ export type ReferenceEntry = {
 };
 
 export function referenceEntries(data: UserData): readonly ReferenceEntry[] {
-  const entries = data.findings.map(entryOf);
+  const entries = data.findings.map(toReferenceEntry);
   if (data.kind !== 'error' || !data.isYaml) return entries;
   // After a YAML error, the original validates an empty document, which produces this extra warning.
   return [{ kind: 'warning', line: 0, message: 'incorrect type for "" (want struct)' }, ...entries];
 }
 
 export function renderReference(finding: Finding): string {
-  return renderEntry(entryOf(finding));
+  return renderEntry(toReferenceEntry(finding));
 }
 
 export function renderEntry({ kind, line, message }: ReferenceEntry): string {
   return `line ${line}: ${kind}: ${message}`;
 }
 
-function entryOf(finding: Finding): ReferenceEntry {
+function toReferenceEntry(finding: Finding): ReferenceEntry {
   const { severity, referenceLine, message, referenceMessage = message } = finding;
   return { kind: severity, line: referenceLine, message: referenceMessage };
 }

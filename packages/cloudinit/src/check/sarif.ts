@@ -5,7 +5,7 @@ import type { Severity } from './rule.js';
 import type { CheckedFile } from './report.js';
 import { rules } from './rules.js';
 
-type Text = { readonly text: string };
+type SarifText = { readonly text: string };
 type Level = 'error' | 'warning' | 'note';
 
 export type SarifReport = {
@@ -19,9 +19,9 @@ export type SarifReport = {
           readonly semanticVersion: string;
           readonly rules: readonly {
             readonly id: string;
-            readonly shortDescription: Text;
-            readonly fullDescription: Text;
-            readonly help: Text;
+            readonly shortDescription: SarifText;
+            readonly fullDescription: SarifText;
+            readonly help: SarifText;
             readonly defaultConfiguration: { readonly level: Level };
           }[];
         };
@@ -36,7 +36,7 @@ export type SarifResult = {
   readonly ruleId: string;
   readonly ruleIndex: number;
   readonly level: Level;
-  readonly message: Text;
+  readonly message: SarifText;
   readonly locations: readonly [
     {
       readonly physicalLocation: {
@@ -51,12 +51,12 @@ export type SarifResult = {
   ];
 };
 
-const levels: Readonly<Record<Severity, Level>> = {
+const levelBySeverity: Readonly<Record<Severity, Level>> = {
   error: 'error',
   warning: 'warning',
   info: 'note',
 };
-const ids: readonly string[] = Object.keys(rules);
+const ruleIds: readonly string[] = Object.keys(rules);
 
 /** `version` is the version of the reporting tool. File names should be relative to the repository root. */
 export function sarifReport(files: readonly CheckedFile[], version: string): SarifReport {
@@ -68,11 +68,11 @@ export function sarifReport(files: readonly CheckedFile[], version: string): Sar
       shortDescription: { text: title },
       fullDescription: { text: help },
       help: { text: help },
-      defaultConfiguration: { level: levels[severity] },
+      defaultConfiguration: { level: levelBySeverity[severity] },
     })),
   };
   const results = files.flatMap(({ file, check }) =>
-    check.findings.map((finding) => resultOf(finding, uriOf(file))),
+    check.findings.map((finding) => toSarifResult(finding, toUri(file))),
   );
   return {
     $schema: 'https://json.schemastore.org/sarif-2.1.0.json',
@@ -81,7 +81,7 @@ export function sarifReport(files: readonly CheckedFile[], version: string): Sar
   };
 }
 
-function resultOf(finding: Finding, uri: string): SarifResult {
+function toSarifResult(finding: Finding, uri: string): SarifResult {
   const { rule, severity, line, column, endColumn, message, hint } = finding;
   const region = {
     startLine: Math.max(1, line),
@@ -90,19 +90,19 @@ function resultOf(finding: Finding, uri: string): SarifResult {
   };
   return {
     ruleId: rule,
-    ruleIndex: ids.indexOf(rule),
-    level: levels[severity],
-    message: { text: hint === undefined ? message : `${message}. ${capitalized(hint)}` },
+    ruleIndex: ruleIds.indexOf(rule),
+    level: levelBySeverity[severity],
+    message: { text: hint === undefined ? message : `${message}. ${capitalize(hint)}` },
     locations: [{ physicalLocation: { artifactLocation: { uri }, region } }],
   };
 }
 
 /** Converts an absolute path to a file: URI, and a relative path to a relative URI reference. */
-function uriOf(file: string): string {
+function toUri(file: string): string {
   const path = posix.normalize(file).split('/').map(encodeURIComponent).join('/');
   return path.startsWith('/') ? `file://${path}` : path;
 }
 
-function capitalized(text: string): string {
+function capitalize(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }

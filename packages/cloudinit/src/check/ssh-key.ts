@@ -1,32 +1,33 @@
 // Validates OpenSSH public key lines. (sshd(8), AUTHORIZED_KEYS FILE FORMAT)
 
-const type = /^(ssh-(rsa|dss|ed25519)|ecdsa-sha2-nistp\d+|sk-.*)$/;
+const keyTypePattern = /^(ssh-(rsa|dss|ed25519)|ecdsa-sha2-nistp\d+|sk-.*)$/;
 /** Matches the options that may precede a key, such as `from="10.0.0.0/8",no-pty `. */
-const options =
+const keyOptionsPattern =
   /^(?=(?:no-|permit|restrict|command=|from=|environment=|principals=|tunnel=|expiry-time=|cert-authority|verify-required|pty|user-rc|(?:agent|port|x11)-forwarding))(?:[^\s"]|"(?:\\.|[^"\\])*")+\s+/i;
 
 /** Returns the key type, the base64 data and the words of the comment, without any leading options. */
 export function keyFields(key: string): readonly string[] {
-  return key.trim().replace(options, '').split(/\s+/);
+  return key.trim().replace(keyOptionsPattern, '').split(/\s+/);
 }
 
 /** Returns the reason why `key` is not an OpenSSH public key, or undefined if it is valid. */
 export function whyNoKey(key: string): string | undefined {
-  const [name = '', data = ''] = keyFields(key);
-  if (!type.test(name)) return `"${name}" is not a key type`;
-  if (data === name) return `"${name}" appears twice`;
+  const [keyType = '', data = ''] = keyFields(key);
+  if (!keyTypePattern.test(keyType)) return `"${keyType}" is not a key type`;
+  if (data === keyType) return `"${keyType}" appears twice`;
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(data)) return `"${data.slice(0, 40)}" is not base64`;
   const bytes = Buffer.from(data, 'base64');
-  const end = endOfField(bytes, 0);
-  if (bytes.toString('latin1', 4, end) !== name) return 'the key data does not match the key type';
-  for (let at = end; at < bytes.length;) {
-    at = endOfField(bytes, at);
-    if (at > bytes.length) return 'the key is truncated';
+  const end = findFieldEnd(bytes, 0);
+  if (bytes.toString('latin1', 4, end) !== keyType)
+    return 'the key data does not match the key type';
+  for (let offset = end; offset < bytes.length;) {
+    offset = findFieldEnd(bytes, offset);
+    if (offset > bytes.length) return 'the key is truncated';
   }
   return undefined;
 }
 
 /** The key data is a sequence of length-prefixed fields. (RFC 4253, 6.6) */
-function endOfField(bytes: Buffer, start: number): number {
+function findFieldEnd(bytes: Buffer, start: number): number {
   return bytes.length < start + 4 ? Infinity : start + 4 + bytes.readUInt32BE(start);
 }

@@ -9,7 +9,7 @@ import type { Source, Span } from './source.js';
 import { isEverywhere, isLocal, isSamePlace, membersOf, partsOf, urlsOf } from './store-urls.js';
 import type { Member, StoreUrl } from './store-urls.js';
 
-type Store = {
+type Etcd2Settings = {
   readonly section: TreeNode;
   readonly source: Source;
   readonly isProxy: boolean;
@@ -23,180 +23,251 @@ type Store = {
 export function adviseOnStore(root: TreeNode, source: Source): Advice[] {
   const section = valueOf(valueOf(root, 'coreos'), 'etcd2');
   if (section?.kind !== 'map') return [];
-  const urls = (key: string): readonly StoreUrl[] => urlsOf(section, key, source);
-  const store: Store = {
+  const parseUrlSetting = (key: string): readonly StoreUrl[] => urlsOf(section, key, source);
+  const settings: Etcd2Settings = {
     section,
     source,
     isProxy: /^(on|readonly)$/.test(textOf(section, 'proxy')),
     members: membersOf(section, source),
-    listenClient: urls('listen_client_urls'),
-    listenPeer: urls('listen_peer_urls'),
-    client: urls('advertise_client_urls'),
-    peer: urls('initial_advertise_peer_urls'),
+    listenClient: parseUrlSetting('listen_client_urls'),
+    listenPeer: parseUrlSetting('listen_peer_urls'),
+    client: parseUrlSetting('advertise_client_urls'),
+    peer: parseUrlSetting('initial_advertise_peer_urls'),
   };
   return [
-    ...adviseOnStart(store),
-    ...adviseOnPorts(store),
-    ...adviseOnCertificates(store),
-    ...adviseOnMembers(store),
-    ...(store.isProxy ? adviseOnProxy(store) : [...adviseOnName(store), ...adviseOnTold(store)]),
+    ...adviseOnBootstrap(settings),
+    ...adviseOnPorts(settings),
+    ...adviseOnCertificates(settings),
+    ...adviseOnMembers(settings),
+    ...(settings.isProxy
+      ? adviseOnProxy(settings)
+      : [...adviseOnName(settings), ...adviseOnAdvertisedUrls(settings)]),
   ];
 }
 
-function advice(rule: RuleId, at: Span, message: string, hint?: string): Advice {
-  return { rule, at, message, hint };
+function createAdvice(rule: RuleId, position: Span, message: string, hint?: string): Advice {
+  return { rule, at: position, message, hint };
 }
 
-function keyAt({ section }: Store, key: string): Span {
+function findKeyPosition({ section }: Etcd2Settings, key: string): Span {
   return entryOf(section, key)?.keyAt ?? section.at;
 }
 
-function adviseOnStart(store: Store): Advice[] {
-  const { section, source, isProxy } = store;
-  const ways = ['discovery', 'initial_cluster', 'discovery_srv'].filter(
+function adviseOnBootstrap(settings: Etcd2Settings): Advice[] {
+  const { section, source, isProxy } = settings;
+  const bootstrapKeys = ['discovery', 'initial_cluster', 'discovery_srv'].filter(
     (key) => textOf(section, key) !== '',
   );
-  const [first, second] = ways.map((key) => key.replaceAll('_', '-'));
-  const found: Advice[] = [];
+  const [first, second] = bootstrapKeys.map((key) => key.replaceAll('_', '-'));
+  const advice: Advice[] = [];
   if (second !== undefined) {
     const message = `etcd2 accepts only one of ${first} and ${second}`;
-    found.push(advice('two-clusters', keyAt(store, ways[1] ?? ''), message, 'remove one of them'));
+    advice.push(
+      createAdvice(
+        'two-clusters',
+        findKeyPosition(settings, bootstrapKeys[1] ?? ''),
+        message,
+        'remove one of them',
+      ),
+    );
   }
-  const listens = textOf(section, 'listen_client_urls') !== '';
-  const isTold = textOf(section, 'advertise_client_urls') !== '';
-  if (isProxy || !listens || isTold || source.text.includes('ETCD_ADVERTISE_CLIENT')) return found;
+  const hasListenUrls = textOf(section, 'listen_client_urls') !== '';
+  const hasAdvertisedUrls = textOf(section, 'advertise_client_urls') !== '';
+  if (
+    isProxy ||
+    !hasListenUrls ||
+    hasAdvertisedUrls ||
+    source.text.includes('ETCD_ADVERTISE_CLIENT')
+  )
+    return advice;
   // With discovery, a machine may become a proxy, which advertises no URL.
-  const effect = ways.includes('discovery')
+  const effect = bootstrapKeys.includes('discovery')
     ? 'advertises http://localhost:2379 to other machines'
     : 'does not start';
   const message = `without advertise-client-urls, etcd2 ${effect}`;
   const hint = 'add advertise-client-urls: http://$private_ipv4:2379';
-  return [...found, advice('no-advertised-url', keyAt(store, 'listen_client_urls'), message, hint)];
+  return [
+    ...advice,
+    createAdvice(
+      'no-advertised-url',
+      findKeyPosition(settings, 'listen_client_urls'),
+      message,
+      hint,
+    ),
+  ];
 }
 
-function adviseOnPorts({ listenClient, listenPeer }: Store): Advice[] {
-  const all = [...listenClient, ...listenPeer];
-  return all.flatMap((url, i) => {
-    const first = all.slice(0, i).findIndex((one) => isSamePlace(one, url));
-    const before = all[first];
-    if (before === undefined) return [];
-    const isOneList = first < listenClient.length === i < listenClient.length;
+function adviseOnPorts({ listenClient, listenPeer }: Etcd2Settings): Advice[] {
+  const listenUrls = [...listenClient, ...listenPeer];
+  return listenUrls.flatMap((url, i) => {
+    const conflictIndex = listenUrls
+      .slice(0, i)
+      .findIndex((earlierUrl) => isSamePlace(earlierUrl, url));
+    const conflictingUrl = listenUrls[conflictIndex];
+    if (conflictingUrl === undefined) return [];
+    const isSameList = conflictIndex < listenClient.length === i < listenClient.length;
     // 0.0.0.0 covers every address, so the more specific URL is the redundant one.
-    const needless = isEverywhere(url) ? before : url;
-    const hint = isOneList
-      ? `remove ${before.text === url.text ? 'one of them' : needless.text}`
+    const redundantUrl = isEverywhere(url) ? conflictingUrl : url;
+    const hint = isSameList
+      ? `remove ${conflictingUrl.text === url.text ? 'one of them' : redundantUrl.text}`
       : 'give each listener its own port';
     const message =
-      before.text === url.text
+      conflictingUrl.text === url.text
         ? `${url.text} is listed twice`
-        : `port ${url.port} is already used by ${before.text}`;
-    return [advice('port-given-twice', url.at, message, hint)];
+        : `port ${url.port} is already used by ${conflictingUrl.text}`;
+    return [createAdvice('port-given-twice', url.at, message, hint)];
   });
 }
 
-function adviseOnCertificates(store: Store): Advice[] {
-  const { section, source, listenClient, listenPeer, client, peer } = store;
-  const check = (
+function adviseOnCertificates(settings: Etcd2Settings): Advice[] {
+  const {
+    section,
+    source,
+    listenClient,
+    listenPeer,
+    client: advertiseClient,
+    peer: advertisePeer,
+  } = settings;
+  const checkSchemes = (
     listening: readonly StoreUrl[],
-    told: readonly StoreUrl[],
+    advertised: readonly StoreUrl[],
     prefix: '' | 'peer_',
   ): Advice[] => {
     const keys = [`${prefix}cert_file`, `${prefix}key_file`];
-    const secure = listening.find(({ scheme }) => scheme === 'https');
-    const isGiven = keys.every((key) => textOf(section, key) !== '');
+    const httpsUrl = listening.find(({ scheme }) => scheme === 'https');
+    const hasCertificate = keys.every((key) => textOf(section, key) !== '');
     const variable = `ETCD_${prefix.toUpperCase()}CERT_FILE`;
-    if (secure !== undefined && !isGiven && !source.text.includes(variable)) {
+    if (httpsUrl !== undefined && !hasCertificate && !source.text.includes(variable)) {
       const names = keys.map((key) => key.replaceAll('_', '-')).join(' and ');
       const message = `https needs ${names}: etcd2 does not start without them`;
-      return [advice('https-and-http', secure.at, message, `add ${names}, or write http://`)];
+      return [
+        createAdvice('https-and-http', httpsUrl.at, message, `add ${names}, or write http://`),
+      ];
     }
-    return told.flatMap((url) => {
-      const [own] = listening.filter(({ port }) => port === url.port);
-      if (own === undefined || own.scheme === url.scheme) return [];
-      const message = `this URL advertises ${url.scheme}, but port ${url.port} serves ${own.scheme}`;
-      return [advice('https-and-http', url.at, message, `write ${own.scheme}:// in both places`)];
+    return advertised.flatMap((url) => {
+      const [listener] = listening.filter(({ port }) => port === url.port);
+      if (listener === undefined || listener.scheme === url.scheme) return [];
+      const message = `this URL advertises ${url.scheme}, but port ${url.port} serves ${listener.scheme}`;
+      return [
+        createAdvice(
+          'https-and-http',
+          url.at,
+          message,
+          `write ${listener.scheme}:// in both places`,
+        ),
+      ];
     });
   };
-  return [...check(listenClient, client, ''), ...check(listenPeer, peer, 'peer_')];
+  return [
+    ...checkSchemes(listenClient, advertiseClient, ''),
+    ...checkSchemes(listenPeer, advertisePeer, 'peer_'),
+  ];
 }
 
-function adviseOnMembers({ section, source, members, isProxy }: Store): Advice[] {
-  const broken = partsOf(section, 'initial_cluster').find(({ text }) => !/^[^=]+=./.test(text));
-  if (broken !== undefined) {
-    const message = `"${broken.text}" is not a valid member: write NAME=URL`;
-    return [advice('initial-cluster', source.partOf(broken.node, broken.text), message)];
+function adviseOnMembers({ section, source, members, isProxy }: Etcd2Settings): Advice[] {
+  const malformedEntry = partsOf(section, 'initial_cluster').find(
+    ({ text }) => !/^[^=]+=./.test(text),
+  );
+  if (malformedEntry !== undefined) {
+    const message = `"${malformedEntry.text}" is not a valid member: write NAME=URL`;
+    return [
+      createAdvice(
+        'initial-cluster',
+        source.partOf(malformedEntry.node, malformedEntry.text),
+        message,
+      ),
+    ];
   }
-  const urls = new Map<string, string>();
+  const nameByUrl = new Map<string, string>();
   for (const { name, url } of members) {
-    const other = urls.get(url.text);
-    if (other !== undefined) {
-      const message = `${other} and ${name} have the same URL, which etcd2 rejects`;
-      return [advice('initial-cluster', url.at, message, 'give each member its own URL')];
+    const otherName = nameByUrl.get(url.text);
+    if (otherName !== undefined) {
+      const message = `${otherName} and ${name} have the same URL, which etcd2 rejects`;
+      return [createAdvice('initial-cluster', url.at, message, 'give each member its own URL')];
     }
-    urls.set(url.text, name);
+    nameByUrl.set(url.text, name);
   }
-  const all = partsOf(section, 'initial_cluster').map(({ text }) => text.split('=', 1)[0]);
-  const count = new Set(all).size;
+  const memberNames = partsOf(section, 'initial_cluster').map(({ text }) => text.split('=', 1)[0]);
+  const count = new Set(memberNames).size;
   const [first] = members;
   if (isProxy || first === undefined || count % 2 === 1) return [];
-  const losses =
+  const toleratedFailures =
     count === 2 ? 'no failure' : count === 4 ? '1 failure' : `${count / 2 - 1} failures`;
-  const message = `${count} members tolerate ${losses}, the same as ${count - 1}`;
+  const message = `${count} members tolerate ${toleratedFailures}, the same as ${count - 1}`;
   const hint = `use ${count - 1} or ${count + 1} members`;
-  return [advice('even-members', first.url.at, message, hint)];
+  return [createAdvice('even-members', first.url.at, message, hint)];
 }
 
 /** A proxy that listens on a member's address would forward requests to itself. */
-function adviseOnProxy({ members, listenClient }: Store): Advice[] {
+function adviseOnProxy({ members, listenClient }: Etcd2Settings): Advice[] {
   for (const { name, url } of members) {
-    const own = listenClient.find((one) => one.port === url.port && isSamePlace(one, url));
-    if (own === undefined) continue;
-    const message = `this proxy listens on port ${own.port}, where it also expects to find member ${name}`;
+    const listener = listenClient.find(
+      (listenUrl) => listenUrl.port === url.port && isSamePlace(listenUrl, url),
+    );
+    if (listener === undefined) continue;
+    const message = `this proxy listens on port ${listener.port}, where it also expects to find member ${name}`;
     const hint = 'make it listen on another port, such as 2379';
-    return [advice('proxy-loop', own.at, message, hint)];
+    return [createAdvice('proxy-loop', listener.at, message, hint)];
   }
   return [];
 }
 
-function adviseOnName(store: Store): Advice[] {
-  const { section, source, members, peer } = store;
+function adviseOnName(settings: Etcd2Settings): Advice[] {
+  const { section, source, members, peer: advertisePeer } = settings;
   const name = textOf(section, 'name');
-  const names = [...new Set(members.map((one) => one.name))];
+  const names = [...new Set(members.map((member) => member.name))];
   if (names.length === 0 || /[$<{%]/.test(name) || source.text.includes('ETCD_NAME')) return [];
   if (name === '') {
     // By default, CoreOS uses the machine ID as the member name.
-    if (names.some((one) => /^[0-9a-f]{32}$/.test(one))) return [];
+    if (names.some((memberName) => /^[0-9a-f]{32}$/.test(memberName))) return [];
     const message = 'this member has no name: etcd2 cannot find itself in initial-cluster';
     const hint = `add name: ${names.join(' or ')}`;
-    return [advice('member-name', keyAt(store, 'initial_cluster'), message, hint)];
+    return [
+      createAdvice('member-name', findKeyPosition(settings, 'initial_cluster'), message, hint),
+    ];
   }
-  const own = members.filter((one) => one.name === name);
+  const selfEntries = members.filter((member) => member.name === name);
   const node = valueOf(section, 'name');
-  if (own.length === 0 && node !== undefined) {
+  if (selfEntries.length === 0 && node !== undefined) {
     const message = `initial-cluster has no member "${name}": etcd2 does not start`;
     const hint = `its members are ${names.join(', ')}`;
-    return [advice('member-name', node.at, message, hint)];
+    return [createAdvice('member-name', node.at, message, hint)];
   }
-  const other = peer.find((url) => !own.some((one) => mayBeSame(one.url, url)));
-  if (other === undefined) return [];
-  const known = own.map(({ url }) => url.text).join(', ');
-  const message = `initial-cluster has ${known} for ${name}: etcd2 does not start`;
-  return [advice('member-url', other.at, message, 'write the same URL in both places')];
+  const mismatchedUrl = advertisePeer.find(
+    (url) => !selfEntries.some((member) => mayBeSame(member.url, url)),
+  );
+  if (mismatchedUrl === undefined) return [];
+  const memberUrls = selfEntries.map(({ url }) => url.text).join(', ');
+  const message = `initial-cluster has ${memberUrls} for ${name}: etcd2 does not start`;
+  return [
+    createAdvice('member-url', mismatchedUrl.at, message, 'write the same URL in both places'),
+  ];
 }
 
 /** A host that contains a variable may match any address. */
 function mayBeSame(a: StoreUrl, b: StoreUrl): boolean {
-  const isOpen = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
-  return a.scheme === b.scheme && a.port === b.port && (isOpen || a.host === b.host);
+  const hasVariableHost = [a, b].some(({ host }) => /[$<{%]/.test(host)) && a.host !== b.host;
+  return a.scheme === b.scheme && a.port === b.port && (hasVariableHost || a.host === b.host);
 }
 
 /** An advertised URL must be reachable from other machines. That does not matter in a single-member cluster. */
-function adviseOnTold({ members, client, peer }: Store): Advice[] {
+function adviseOnAdvertisedUrls({
+  members,
+  client: advertiseClient,
+  peer: advertisePeer,
+}: Etcd2Settings): Advice[] {
   if (members.length === 1) return [];
-  const bad = [...client, ...peer].filter((url) => isLocal(url) || isEverywhere(url));
-  return bad.slice(0, 1).map((url) => {
+  const unreachableUrls = [...advertiseClient, ...advertisePeer].filter(
+    (url) => isLocal(url) || isEverywhere(url),
+  );
+  return unreachableUrls.slice(0, 1).map((url) => {
     const message = `other machines cannot reach this one at ${url.host}`;
     const port = url.port === '' ? '' : `:${url.port}`;
-    return advice('unreachable-url', url.at, message, `write ${url.scheme}://$private_ipv4${port}`);
+    return createAdvice(
+      'unreachable-url',
+      url.at,
+      message,
+      `write ${url.scheme}://$private_ipv4${port}`,
+    );
   });
 }

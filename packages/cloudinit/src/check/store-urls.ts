@@ -13,43 +13,48 @@ export type StoreUrl = {
 
 export type Member = { readonly name: string; readonly url: StoreUrl };
 
-const pattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
+const urlPattern = /^(https?):\/\/(\[[^\]]*\]|[^/:]*)(?::(\d+))?\/?$/i;
 
 /** Skips entries that are not URLs. */
 export function urlsOf(section: TreeNode, key: string, source: Source): readonly StoreUrl[] {
-  return partsOf(section, key).flatMap(({ node, text }) => urlOf(text, node, source, text));
+  return partsOf(section, key).flatMap(({ node, text }) => parseUrl(text, node, source, text));
 }
 
 /** Parses the NAME=URL entries of initial-cluster. */
 export function membersOf(section: TreeNode, source: Source): readonly Member[] {
   return partsOf(section, 'initial_cluster').flatMap(({ node, text }) => {
-    const equals = text.indexOf('=');
-    if (equals < 1) return [];
-    const [url] = urlOf(text.slice(equals + 1), node, source, text);
-    return url === undefined ? [] : [{ name: text.slice(0, equals), url }];
+    const equalsIndex = text.indexOf('=');
+    if (equalsIndex < 1) return [];
+    const [url] = parseUrl(text.slice(equalsIndex + 1), node, source, text);
+    return url === undefined ? [] : [{ name: text.slice(0, equalsIndex), url }];
   });
 }
 
-type Part = { readonly node: TreeNode; readonly text: string };
+type ListEntry = { readonly node: TreeNode; readonly text: string };
 
 /** Splits the comma-separated value under `key` into its entries. */
-export function partsOf(section: TreeNode, key: string): readonly Part[] {
+export function partsOf(section: TreeNode, key: string): readonly ListEntry[] {
   const node = valueOf(section, key);
   if (node?.kind !== 'scalar') return [];
   // Drop a trailing backslash, which another rule reports.
-  const parts = node.text
+  const entries = node.text
     .split(',')
     .map((text) => ({ node, text: text.trim().replace(/\\$/, '').trimEnd() }));
-  return parts.filter(({ text }) => text !== '').slice(0, partsMax);
+  return entries.filter(({ text }) => text !== '').slice(0, listEntriesMax);
 }
 
 /** Real clusters have few members, and each entry costs a search of its source line. */
-const partsMax = 100;
+const listEntriesMax = 100;
 
-function urlOf(text: string, node: TreeNode, source: Source, part: string): readonly StoreUrl[] {
-  const [, scheme, host = '', port = ''] = pattern.exec(text) ?? [];
+function parseUrl(
+  text: string,
+  node: TreeNode,
+  source: Source,
+  sourceText: string,
+): readonly StoreUrl[] {
+  const [, scheme, host = '', port = ''] = urlPattern.exec(text) ?? [];
   if (scheme === undefined) return [];
-  return [{ text, scheme: scheme.toLowerCase(), host, port, at: source.partOf(node, part) }];
+  return [{ text, scheme: scheme.toLowerCase(), host, port, at: source.partOf(node, sourceText) }];
 }
 
 /** A wildcard host makes the node listen on all of its addresses. */

@@ -19,7 +19,7 @@ type UnitText = {
   readonly isWhole: boolean;
 };
 
-const ruleOf: Readonly<Record<UnitFlaw['kind'], RuleId>> = {
+const ruleByFlawKind: Readonly<Record<UnitFlaw['kind'], RuleId>> = {
   line: 'unit-line',
   option: 'unit-option',
   value: 'unit-value',
@@ -27,72 +27,89 @@ const ruleOf: Readonly<Record<UnitFlaw['kind'], RuleId>> = {
 };
 
 export function adviseOnUnitTexts(root: TreeNode, source: Source): Advice[] {
-  const texts = [...inUnits(root), ...inFiles(root)];
+  const texts = [...collectFromUnits(root), ...collectFromFiles(root)];
   return [
-    ...texts.flatMap((one) => adviseOnText(one, source)),
-    ...adviseOnPrograms(root, texts, source),
+    ...texts.flatMap((unit) => adviseOnText(unit, source)),
+    ...adviseOnNonExecutables(root, texts, source),
     ...adviseOnTimers(root, texts),
   ];
 }
 
-function inUnits(root: TreeNode): readonly UnitText[] {
+function collectFromUnits(root: TreeNode): readonly UnitText[] {
   return itemsOf(valueOf(root, 'coreos'), 'units').flatMap((unit) => {
     const name = textOf(unit, 'name');
     const dropIns = itemsOf(unit, 'drop_ins');
     return [
-      ...unitText(name, valueOf(unit, 'content'), dropIns.length === 0),
-      ...dropIns.flatMap((one) => unitText(name, valueOf(one, 'content'), false)),
+      ...toUnitText(name, valueOf(unit, 'content'), dropIns.length === 0),
+      ...dropIns.flatMap((dropIn) => toUnitText(name, valueOf(dropIn, 'content'), false)),
     ];
   });
 }
 
 /** Collects the drop-ins in systemd's directories, and the unit files at any path, which may be meant for fleet. */
-function inFiles(root: TreeNode): readonly UnitText[] {
+function collectFromFiles(root: TreeNode): readonly UnitText[] {
   return itemsOf(root, 'write_files').flatMap((file) => {
     const content = valueOf(file, 'content');
     if (textOf(file, 'encoding') !== '') return [];
     const path = textOf(file, 'path');
     const dropIn = /\/systemd\/\w+\/([^/]+)\.d\/[^/]+\.conf$/.exec(path)?.[1];
-    if (dropIn !== undefined) return unitText(dropIn, content, false);
+    if (dropIn !== undefined) return toUnitText(dropIn, content, false);
     const name = /\/([^/]+\.(?:service|socket|timer|mount))$/.exec(path)?.[1];
-    return name === undefined ? [] : unitText(name, content, true);
+    return name === undefined ? [] : toUnitText(name, content, true);
   });
 }
 
-function unitText(name: string, node: TreeNode | undefined, isWhole: boolean): readonly UnitText[] {
+function toUnitText(
+  name: string,
+  node: TreeNode | undefined,
+  isComplete: boolean,
+): readonly UnitText[] {
   return node?.kind === 'scalar' && node.text !== ''
-    ? [{ name, node, text: node.text, isWhole }]
+    ? [{ name, node, text: node.text, isWhole: isComplete }]
     : [];
 }
 
-function adviseOnText({ name, node, text, isWhole }: UnitText, source: Source): Advice[] {
+function adviseOnText(
+  { name, node, text, isWhole: isComplete }: UnitText,
+  source: Source,
+): Advice[] {
   if (source.line(node.at.line).startsWith('>', node.at.column - 1)) {
     const message = '">" folds the lines of this unit into one line';
     return [{ rule: 'unit-line', at: node.at, message, hint: 'use "|" instead' }];
   }
   // Check the whole text first, because almost no unit contains a placeholder.
   const lines = placeholderInUnit(text) === undefined ? [] : text.split('\n');
-  const unfilled = lines.flatMap((line, i): Advice[] => {
-    const part = placeholderInUnit(line);
-    if (part === undefined || /^\s*[#;]/.test(line)) return [];
-    const at = source.inBlock(node, i + 1, part);
-    return [{ rule: 'placeholder', at, message: `${part} was never filled in`, hint: putValue }];
+  const placeholderAdvice = lines.flatMap((line, i): Advice[] => {
+    const placeholder = placeholderInUnit(line);
+    if (placeholder === undefined || /^\s*[#;]/.test(line)) return [];
+    const position = source.inBlock(node, i + 1, placeholder);
+    return [
+      {
+        rule: 'placeholder',
+        at: position,
+        message: `${placeholder} was never filled in`,
+        hint: putValue,
+      },
+    ];
   });
-  const flaws = checkUnitText(name, text, isWhole).map(
+  const syntaxAdvice = checkUnitText(name, text, isComplete).map(
     ({ kind, line, part, message, hint }): Advice => ({
-      rule: ruleOf[kind],
+      rule: ruleByFlawKind[kind],
       at: source.inBlock(node, line, part),
       message,
       hint,
     }),
   );
-  if (unfilled.length === 0) return flaws;
-  const told = new Set(unfilled.map(({ at }) => at.line));
-  return [...unfilled, ...flaws.filter(({ at }) => !told.has(at.line))];
+  if (placeholderAdvice.length === 0) return syntaxAdvice;
+  const placeholderLines = new Set(placeholderAdvice.map(({ at: position }) => position.line));
+  return [
+    ...placeholderAdvice,
+    ...syntaxAdvice.filter(({ at: position }) => !placeholderLines.has(position.line)),
+  ];
 }
 
 /** Units that ship with CoreOS, which a user's timer may also start. */
-const shipped =
+const builtinUnitPattern =
   /^(systemd-|docker|etcd|fleet|flannel|locksmith|update-engine|sshd|logrotate|fstrim)/;
 
 /**
@@ -100,14 +117,19 @@ const shipped =
  * unless Unit= names another.
  */
 function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Advice[] {
-  const named = itemsOf(valueOf(root, 'coreos'), 'units').map((unit) => textOf(unit, 'name'));
-  const known = new Set([...named, ...texts.map(({ name }) => name)]);
+  const unitNames = itemsOf(valueOf(root, 'coreos'), 'units').map((unit) => textOf(unit, 'name'));
+  const definedUnits = new Set([...unitNames, ...texts.map(({ name }) => name)]);
   return texts.flatMap(({ name, node, text }): Advice[] => {
     if (!name.endsWith('.timer') || !/^[ \t]*\[Timer\]/m.test(text)) return [];
-    const other = /^[ \t]*Unit[ \t]*=[ \t]*(\S+)/m.exec(text)?.[1];
-    const target = other ?? name.replace(/timer$/, 'service');
+    const explicitTarget = /^[ \t]*Unit[ \t]*=[ \t]*(\S+)/m.exec(text)?.[1];
+    const target = explicitTarget ?? name.replace(/timer$/, 'service');
     const template = target.replace(/@.*\./, '@.');
-    if (known.has(target) || known.has(template) || /%/.test(target) || shipped.test(target)) {
+    if (
+      definedUnits.has(target) ||
+      definedUnits.has(template) ||
+      /%/.test(target) ||
+      builtinUnitPattern.test(target)
+    ) {
       return [];
     }
     const message = `${name} starts ${target}, which is not in this file`;
@@ -117,7 +139,7 @@ function adviseOnTimers(root: TreeNode, texts: readonly UnitText[]): readonly Ad
 }
 
 /** Reports files in write_files that a unit runs but that have no execute permission. */
-function adviseOnPrograms(
+function adviseOnNonExecutables(
   root: TreeNode,
   texts: readonly UnitText[],
   source: Source,
@@ -126,17 +148,17 @@ function adviseOnPrograms(
     (file) => !/[1357]/.test(textOf(file, 'permissions').slice(-3)),
   );
   if (files.length === 0 || /\bchmod\b/.test(source.text)) return [];
-  const callers = new Map<string, string>();
+  const unitByProgramPath = new Map<string, string>();
   for (const { name, text } of texts) {
     for (const [, path = ''] of text.matchAll(/^[ \t]*Exec\w+[ \t]*=[ \t]*[-@:+!]*(\/\S+)/gm)) {
-      callers.set(path, name);
+      unitByProgramPath.set(path, name);
     }
   }
   return files.flatMap((file): Advice[] => {
     const path = valueOf(file, 'path');
-    const caller = callers.get(textOf(file, 'path'));
-    if (path === undefined || caller === undefined) return [];
-    const message = `${caller} runs this file, but it is not executable`;
+    const unitName = unitByProgramPath.get(textOf(file, 'path'));
+    if (path === undefined || unitName === undefined) return [];
+    const message = `${unitName} runs this file, but it is not executable`;
     return [{ rule: 'not-executable', at: path.at, message, hint: "add permissions: '0755'" }];
   });
 }

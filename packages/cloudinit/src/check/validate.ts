@@ -22,10 +22,10 @@ import type { MapNode, Position, TreeNode } from '../read/tree-node.js';
 const hintsMax = 100;
 const keyLengthMax = 64;
 
-type Words = { readonly message: string; readonly hint: string | undefined };
+type FindingText = { readonly message: string; readonly hint: string | undefined };
 
 /** The path and source position of a key or list item. */
-type Place = Path & { readonly at: Position };
+type NodeLocation = Path & { readonly at: Position };
 
 export type ValidateOptions = {
   readonly release: Release;
@@ -52,36 +52,40 @@ class Validator {
   readonly #text: string;
   readonly #withHints: boolean;
   /** Created on the first finding, because most files have none. */
-  #lines: ReferenceLines | undefined;
+  #referenceLines: ReferenceLines | undefined;
   readonly #decode = contentDecoder();
   /**
    * Caches the message and hint of each unknown key, per section schema. A file with many unknown
    * keys usually repeats the same few.
    */
-  readonly #unknown = new Map<ReadonlyMap<string, Schema>, Map<string, Words>>();
+  readonly #unknownKeyCache = new Map<ReadonlyMap<string, Schema>, Map<string, FindingText>>();
 
   constructor(text: string, withHints: boolean) {
     this.#text = text;
     this.#withHints = withHints;
   }
 
-  checkMap(node: MapNode, schema: Schema, above?: Place): void {
+  checkMap(node: MapNode, schema: Schema, parent?: NodeLocation): void {
     if (schema.kind !== 'map') return;
-    for (const { key, written, keyAt, value } of node.entries) {
-      const place = { at: keyAt, part: written, above, referenceLine: undefined };
-      const wanted = schema.keys.get(key);
-      if (wanted === undefined) {
-        this.#unknownKey(key, place, schema.keys);
+    for (const { key, written: rawKey, keyAt: keyPosition, value } of node.entries) {
+      const location = { at: keyPosition, part: rawKey, above: parent, referenceLine: undefined };
+      const valueSchema = schema.keys.get(key);
+      if (valueSchema === undefined) {
+        this.#reportUnknownKey(key, location, schema.keys);
         continue;
       }
       const deprecation = schema.deprecated.get(key);
-      if (deprecation !== undefined) this.#deprecatedKey(key, place, deprecation);
-      this.#checkValue(key, place, value, wanted);
+      if (deprecation !== undefined) this.#reportDeprecatedKey(key, location, deprecation);
+      this.#checkValue(key, location, value, valueSchema);
     }
   }
 
-  #deprecatedKey(key: string, place: Place, why: string): void {
-    const finding = this.#finding('deprecated-key', place, `deprecated key "${key}" (${why})`);
+  #reportDeprecatedKey(key: string, location: NodeLocation, reason: string): void {
+    const finding = this.#createFinding(
+      'deprecated-key',
+      location,
+      `deprecated key "${key}" (${reason})`,
+    );
     if (!key.startsWith('coreos_ssh_import_')) {
       this.findings.push(finding);
       return;
@@ -95,38 +99,46 @@ class Validator {
     });
   }
 
-  #unknownKey(key: string, place: Place, known: ReadonlyMap<string, Schema>): void {
-    const told = this.#unknown.get(known) ?? new Map<string, Words>();
-    if (told.size === 0) this.#unknown.set(known, told);
-    let words = told.get(key);
-    if (words === undefined) {
-      const isSlip = key.length <= keyLengthMax && told.size < hintsMax;
-      const hint = this.#withHints ? keyHint(key, place, isSlip ? known : undefined) : undefined;
-      words = { message: `unrecognized key "${key}"`, hint };
-      told.set(key, words);
+  #reportUnknownKey(
+    key: string,
+    location: NodeLocation,
+    knownKeys: ReadonlyMap<string, Schema>,
+  ): void {
+    const cache = this.#unknownKeyCache.get(knownKeys) ?? new Map<string, FindingText>();
+    if (cache.size === 0) this.#unknownKeyCache.set(knownKeys, cache);
+    let findingText = cache.get(key);
+    if (findingText === undefined) {
+      const shouldSuggest = key.length <= keyLengthMax && cache.size < hintsMax;
+      const hint = this.#withHints
+        ? keyHint(key, location, shouldSuggest ? knownKeys : undefined)
+        : undefined;
+      findingText = { message: `unrecognized key "${key}"`, hint };
+      cache.set(key, findingText);
     }
-    this.#add('unknown-key', place, words.message, words.hint);
+    this.#add('unknown-key', location, findingText.message, findingText.hint);
   }
 
-  #checkValue(name: string, place: Place, node: TreeNode, schema: Schema): void {
-    if (!fits(node, schema)) {
-      const hint = this.#withHints ? typeHint(node, schema, this.#beginOf(node, place)) : undefined;
+  #checkValue(name: string, location: NodeLocation, node: TreeNode, schema: Schema): void {
+    if (!matchesSchema(node, schema)) {
+      const hint = this.#withHints
+        ? typeHint(node, schema, this.#firstCharOfValue(node, location))
+        : undefined;
       const message = `incorrect type for "${name}" (want ${typeName(schema)})`;
-      this.#add('wrong-type', place, message, hint);
+      this.#add('wrong-type', location, message, hint);
       return;
     }
     if (schema.kind === 'map' && node.kind === 'map') {
-      this.checkMap(node, schema, place);
+      this.checkMap(node, schema, location);
     } else if (schema.kind === 'list' && node.kind === 'list') {
       for (const [i, item] of node.items.entries()) {
-        const at = { at: item.at, part: i, above: place, referenceLine: undefined };
-        this.#checkValue(`${name}[${i}]`, at, item, schema.of);
+        const itemLocation = { at: item.at, part: i, above: location, referenceLine: undefined };
+        this.#checkValue(`${name}[${i}]`, itemLocation, item, schema.of);
       }
     } else if (schema.kind === 'string' && node.kind === 'scalar') {
       const { pattern } = schema;
       if (pattern !== undefined && node.text !== '' && !pattern.test(node.text)) {
         const hint = valueHint(name, node.text, pattern);
-        this.#add('invalid-value', place, `invalid value ${node.text}`, hint);
+        this.#add('invalid-value', location, `invalid value ${node.text}`, hint);
       }
     }
   }
@@ -135,10 +147,13 @@ class Validator {
    * Returns the first source character of a value. For a null value, returns the first character
    * after the key and its colon.
    */
-  #beginOf({ kind, at: own }: TreeNode, { at }: Place): string | undefined {
+  #firstCharOfValue(
+    { kind, at: valuePosition }: TreeNode,
+    { at: position }: NodeLocation,
+  ): string | undefined {
     const lines = textLines(this.#text);
-    if (kind !== 'null') return lines[own.line - 1]?.[own.column - 1];
-    const line = (lines[at.line - 1] ?? '').slice(at.column - 1);
+    if (kind !== 'null') return lines[valuePosition.line - 1]?.[valuePosition.column - 1];
+    const line = (lines[position.line - 1] ?? '').slice(position.column - 1);
     return line.replace(/^[^\s:]+\s*:\s*/, '')[0];
   }
 
@@ -152,8 +167,8 @@ class Validator {
     if (value.kind === 'scalar' && value.type === 'string' && isRequestUri(value.text)) return;
     const path = [coreos?.written, etcd?.written, discovery.written];
     const hint = "use the URL returned by your discovery service's /new?size=3";
-    const place = placeOf(discovery.keyAt, path);
-    this.#add('discovery-url', place, 'discovery URL is not valid', hint);
+    const location = createLocation(discovery.keyAt, path);
+    this.#add('discovery-url', location, 'discovery URL is not valid', hint);
   }
 
   checkFiles(root: TreeNode): void {
@@ -163,7 +178,7 @@ class Validator {
   }
 
   #checkFile(item: TreeNode, path: readonly PathPart[]): void {
-    const target = entryOf(item, 'path');
+    const pathEntry = entryOf(item, 'path');
     const encoding = entryOf(item, 'encoding');
     const content = entryOf(item, 'content');
     if (encoding?.value.kind === 'scalar') {
@@ -174,36 +189,37 @@ class Validator {
           : Buffer.from('<invalid Value>');
       const decoded = this.#decode(bytes, name);
       if (!decoded.ok) {
-        const place = placeOf((content ?? encoding).keyAt, [...path, content?.written]);
+        const location = createLocation((content ?? encoding).keyAt, [...path, content?.written]);
         const message = `content cannot be decoded as ${JSON.stringify(name)}`;
-        this.#add('undecodable-content', place, message, decoded.reason);
+        this.#add('undecodable-content', location, message, decoded.reason);
       }
     }
-    if (target?.value.kind !== 'scalar' || !/^\/(?:.*\/)?usr/s.test(target.value.text)) return;
+    if (pathEntry?.value.kind !== 'scalar' || !/^\/(?:.*\/)?usr/s.test(pathEntry.value.text))
+      return;
     // Collapse leading slashes, as Go's path.Clean does.
-    const clean = posix.normalize(target.value.text).replace(/^\/+/, '/');
-    if (!posix.dirname(clean).startsWith('/usr')) return;
+    const cleanPath = posix.normalize(pathEntry.value.text).replace(/^\/+/, '/');
+    if (!posix.dirname(cleanPath).startsWith('/usr')) return;
     const message = 'file cannot be written to a read-only filesystem';
-    const place = placeOf(target.keyAt, [...path, target.written]);
-    this.#add('read-only-path', place, message, 'write it under /etc or /opt');
+    const location = createLocation(pathEntry.keyAt, [...path, pathEntry.written]);
+    this.#add('read-only-path', location, message, 'write it under /etc or /opt');
   }
 
   checkMisplaced(root: TreeNode): void {
     const coreos = entryOf(root, 'coreos');
     const misplaced = entryOf(coreos?.value, 'write_files');
     if (misplaced === undefined) return;
-    const place = placeOf(misplaced.keyAt, [coreos?.written, misplaced.written]);
-    this.#add('misplaced-key', place, "write_files doesn't belong under coreos");
+    const location = createLocation(misplaced.keyAt, [coreos?.written, misplaced.written]);
+    this.#add('misplaced-key', location, "write_files doesn't belong under coreos");
   }
 
-  #add(rule: RuleId, place: Place, message: string, hint?: string): void {
-    this.findings.push(this.#finding(rule, place, message, hint));
+  #add(rule: RuleId, location: NodeLocation, message: string, hint?: string): void {
+    this.findings.push(this.#createFinding(rule, location, message, hint));
   }
 
-  #finding(rule: RuleId, place: Place, message: string, hint?: string): Finding {
-    const { line, column } = place.at;
-    this.#lines ??= new ReferenceLines(this.#text);
-    const referenceLine = this.#lines.lineOf(place);
+  #createFinding(rule: RuleId, location: NodeLocation, message: string, hint?: string): Finding {
+    const { line, column } = location.at;
+    this.#referenceLines ??= new ReferenceLines(this.#text);
+    const referenceLine = this.#referenceLines.lineOf(location);
     return { rule, severity: rules[rule].severity, line, column, referenceLine, message, hint };
   }
 }
@@ -211,23 +227,23 @@ class Validator {
 /** If `knownKeys` is omitted, no similar key is suggested. */
 function keyHint(
   key: string,
-  place: Place,
-  known: ReadonlyMap<string, Schema> = new Map(),
+  location: NodeLocation,
+  knownKeys: ReadonlyMap<string, Schema> = new Map(),
 ): string | undefined {
-  const strange = lookalike(key);
-  if (strange !== undefined) return `this key contains ${strange}: retype it`;
-  const names = [...known.keys()].filter((one) => one !== 'etcd');
-  const near = nearestName(key, names);
-  if (near !== undefined) return `did you mean ${near.replaceAll('_', '-')}?`;
-  return placeHint(key, keyAbove(place));
+  const lookalikeName = lookalike(key);
+  if (lookalikeName !== undefined) return `this key contains ${lookalikeName}: retype it`;
+  const names = [...knownKeys.keys()].filter((name) => name !== 'etcd');
+  const suggestion = nearestName(key, names);
+  if (suggestion !== undefined) return `did you mean ${suggestion.replaceAll('_', '-')}?`;
+  return placeHint(key, findParentKey(location));
 }
 
-function placeOf(at: Position, path: readonly PathPart[]): Place {
-  const above = path.length > 1 ? placeOf(at, path.slice(0, -1)) : undefined;
-  return { at, part: path.at(-1), above, referenceLine: undefined };
+function createLocation(position: Position, path: readonly PathPart[]): NodeLocation {
+  const parent = path.length > 1 ? createLocation(position, path.slice(0, -1)) : undefined;
+  return { at: position, part: path.at(-1), above: parent, referenceLine: undefined };
 }
 
-function fits(node: TreeNode, schema: Schema): boolean {
+function matchesSchema(node: TreeNode, schema: Schema): boolean {
   switch (schema.kind) {
     case 'map':
       return node.kind === 'map';
@@ -247,7 +263,7 @@ function fits(node: TreeNode, schema: Schema): boolean {
 }
 
 /** Returns the nearest enclosing key, with underscores for hyphens, or undefined at the top level. */
-function keyAbove({ above }: Path): string | undefined {
-  if (above === undefined) return undefined;
-  return typeof above.part === 'string' ? above.part.replaceAll('-', '_') : keyAbove(above);
+function findParentKey({ above: parent }: Path): string | undefined {
+  if (parent === undefined) return undefined;
+  return typeof parent.part === 'string' ? parent.part.replaceAll('-', '_') : findParentKey(parent);
 }

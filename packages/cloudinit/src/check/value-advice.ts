@@ -9,12 +9,12 @@ import type { Source } from './source.js';
 import type { ScalarNode, TreeNode } from '../read/tree-node.js';
 
 /** Keys that hold free-form text or hashes, in which any character may appear. */
-const free = new Set(['content', 'passwd', 'gecos', 'ssh_authorized_keys', 'discovery']);
+const freeFormKeys = new Set(['content', 'passwd', 'gecos', 'ssh_authorized_keys', 'discovery']);
 /** Sections whose values become `Environment="NAME=VALUE"`. */
-const rendered = new Set(['etcd', 'etcd2', 'fleet', 'locksmith']);
-const variables = '$private_ipv4, $public_ipv4, $private_ipv6 and $public_ipv6';
+const environmentSections = new Set(['etcd', 'etcd2', 'fleet', 'locksmith']);
+const supportedVariables = '$private_ipv4, $public_ipv4, $private_ipv6 and $public_ipv6';
 /** File modes in common use. */
-const usualModes = new Set(
+const commonModes = new Set(
   '400 440 444 500 550 555 600 640 644 660 664 666 700 711 750 755 770 775 777'.split(' '),
 );
 
@@ -28,63 +28,65 @@ export function adviseOnValues(
   if (node.kind === 'map') {
     // Skip unknown keys, whose values are ignored anyway.
     return node.entries.flatMap((entry) => {
-      const known = schema.kind === 'map' ? schema.keys.get(entry.key) : undefined;
-      if (known === undefined || free.has(entry.key)) return [];
-      return adviseOnValues(entry.value, source, known, [...path, entry.key]);
+      const valueSchema = schema.kind === 'map' ? schema.keys.get(entry.key) : undefined;
+      if (valueSchema === undefined || freeFormKeys.has(entry.key)) return [];
+      return adviseOnValues(entry.value, source, valueSchema, [...path, entry.key]);
     });
   }
   if (node.kind === 'list') {
-    const items = schema.kind === 'list' ? schema.of : schema;
-    return node.items.flatMap((item) => adviseOnValues(item, source, items, path));
+    const itemSchema = schema.kind === 'list' ? schema.of : schema;
+    return node.items.flatMap((item) => adviseOnValues(item, source, itemSchema, path));
   }
   if (node.kind === 'null') return [];
   const advice =
-    strangeCharacter(node) ??
-    unfilled(node, path) ??
-    noVariable(node) ??
-    (key === 'permissions' ? decimalMode(node) : undefined) ??
-    (path[0] === 'coreos' && rendered.has(path[1] ?? '') ? brokenSetting(node) : undefined);
+    checkLookalike(node) ??
+    checkPlaceholder(node, path) ??
+    checkUnknownVariable(node) ??
+    (key === 'permissions' ? checkDecimalMode(node) : undefined) ??
+    (path[0] === 'coreos' && environmentSections.has(path[1] ?? '')
+      ? checkBrokenSetting(node)
+      : undefined);
   if (advice === undefined) return [];
-  const { part, ...words } = advice;
-  return [{ at: part === undefined ? node.at : source.partOf(node, part), ...words }];
+  const { part, ...details } = advice;
+  return [{ at: part === undefined ? node.at : source.partOf(node, part), ...details }];
 }
 
 /** `part` is the substring of the value that the advice points at. */
-type Words = Omit<Advice, 'at'> & { readonly part?: string };
+type ValueAdvice = Omit<Advice, 'at'> & { readonly part?: string };
 
 export const putValue = 'replace it with a value';
 
 /** Returns the name of the first character in `text` that only looks like an ASCII character, if any. */
 export function lookalike(text: string): string | undefined {
-  const found = findLookalike(text);
-  return found === undefined ? undefined : nameCharacter(found);
+  const character = findLookalike(text);
+  return character === undefined ? undefined : nameCharacter(character);
 }
 
-function strangeCharacter({ text }: ScalarNode): Words | undefined {
-  const found = lookalike(text);
-  if (found === undefined) return undefined;
+function checkLookalike({ text }: ScalarNode): ValueAdvice | undefined {
+  const lookalikeName = lookalike(text);
+  if (lookalikeName === undefined) return undefined;
   return {
     rule: 'strange-character',
-    message: `this value contains ${found}`,
+    message: `this value contains ${lookalikeName}`,
     hint: 'retype it',
   };
 }
 
-function unfilled({ text }: ScalarNode, path: readonly string[]): Words | undefined {
+function checkPlaceholder({ text }: ScalarNode, path: readonly string[]): ValueAdvice | undefined {
   const part = placeholderIn(text);
   if (part === undefined) return undefined;
   const rule = /^etcd2?$/.test(path[1] ?? '') ? 'unfilled-etcd2' : 'placeholder';
   return { rule, part, message: `${part} was never filled in`, hint: putValue };
 }
 
-function noVariable({ text }: ScalarNode): Words | undefined {
+function checkUnknownVariable({ text }: ScalarNode): ValueAdvice | undefined {
   const part = unknownVariable(text);
   if (part === undefined) return undefined;
-  const plain = part.replace(/[{}]/g, '');
-  const isMeant = /^\$(public|private)_ipv[46]$/.test(plain);
-  const hint = isMeant
-    ? `write ${plain}, without braces`
-    : `the supported variables are ${variables}`;
+  const unbraced = part.replace(/[{}]/g, '');
+  const isSupportedVariable = /^\$(public|private)_ipv[46]$/.test(unbraced);
+  const hint = isSupportedVariable
+    ? `write ${unbraced}, without braces`
+    : `the supported variables are ${supportedVariables}`;
   return {
     rule: 'unknown-variable',
     part,
@@ -94,14 +96,14 @@ function noVariable({ text }: ScalarNode): Words | undefined {
 }
 
 /** YAML serializers write 0644 as 420, which is then read as 0420. */
-function decimalMode({ text }: ScalarNode): Words | undefined {
-  const meant = decimalAsMode(text);
+function checkDecimalMode({ text }: ScalarNode): ValueAdvice | undefined {
+  const intendedMode = decimalAsMode(text);
   // A number that contains 8 or 9 is not a valid mode, and the validator reports it.
-  if (meant === undefined || usualModes.has(text) || /[89]/.test(text)) return undefined;
+  if (intendedMode === undefined || commonModes.has(text) || /[89]/.test(text)) return undefined;
   return {
     rule: 'decimal-mode',
     message: `${text} sets the mode 0${text}`,
-    hint: `${text} is 0${meant} as a decimal number: write '0${meant}'`,
+    hint: `${text} is 0${intendedMode} as a decimal number: write '0${intendedMode}'`,
   };
 }
 
@@ -111,10 +113,10 @@ function decimalMode({ text }: ScalarNode): Words | undefined {
  */
 export function decimalAsMode(text: string): string | undefined {
   const mode = /^\d{3}$/.test(text) ? Number(text).toString(8) : '';
-  return usualModes.has(mode) ? mode : undefined;
+  return commonModes.has(mode) ? mode : undefined;
 }
 
-function brokenSetting({ text }: ScalarNode): Words | undefined {
+function checkBrokenSetting({ text }: ScalarNode): ValueAdvice | undefined {
   if (/\\(?:\s|$)/.test(text)) {
     const message = 'the backslash becomes part of this value and breaks the setting';
     return {

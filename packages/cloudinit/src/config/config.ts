@@ -22,73 +22,79 @@ export function emptyConfig(): CloudConfig {
 export function decode(root: TreeNode): CloudConfig {
   const coreos = valueOf(root, 'coreos');
   const section = (name: string): TreeNode | undefined => valueOf(coreos, name);
-  const etcd = assignments(section('etcd'), etcdOptions);
-  const etcd2 = assignments(section('etcd2'), etcd2Options);
+  const etcd = decodeAssignments(section('etcd'), etcdOptions);
+  const etcd2 = decodeAssignments(section('etcd2'), etcd2Options);
   const isForOldEtcd = etcd2.length === 0 && etcd.length > 0;
   return {
-    hostname: text(root, 'hostname'),
-    sshAuthorizedKeys: texts(root, 'ssh_authorized_keys'),
-    users: items(root, 'users').map(decodeUser),
-    writeFiles: items(root, 'write_files').map((item) => ({
-      path: text(item, 'path'),
-      content: bytes(item, 'content'),
-      owner: text(item, 'owner'),
-      permissions: text(item, 'permissions'),
-      encoding: text(item, 'encoding'),
+    hostname: getString(root, 'hostname'),
+    sshAuthorizedKeys: getStrings(root, 'ssh_authorized_keys'),
+    users: getMapItems(root, 'users').map(decodeUser),
+    writeFiles: getMapItems(root, 'write_files').map((item) => ({
+      path: getString(item, 'path'),
+      content: getBytes(item, 'content'),
+      owner: getString(item, 'owner'),
+      permissions: getString(item, 'permissions'),
+      encoding: getString(item, 'encoding'),
       line: item.at.line,
     })),
-    manageEtcHosts: text(root, 'manage_etc_hosts'),
+    manageEtcHosts: getString(root, 'manage_etc_hosts'),
     etcd,
     etcd2: isForOldEtcd ? etcd2FromEtcd(etcd) : etcd2,
     isForOldEtcd,
     discovery: readDiscovery(coreos),
-    fleet: assignments(section('fleet'), fleetOptions),
-    locksmith: assignments(section('locksmith'), locksmithOptions),
-    flannel: assignments(section('flannel'), flannelOptions),
-    oem: named(section('oem'), ['id', 'name', 'version_id', 'home_url', 'bug_report_url']),
-    update: named(section('update'), ['group', 'reboot_strategy', 'server']),
-    units: items(coreos, 'units').map((item) => ({
-      name: text(item, 'name'),
-      runtime: flag(item, 'runtime'),
-      enable: flag(item, 'enable'),
-      content: text(item, 'content'),
-      command: text(item, 'command'),
-      mask: flag(item, 'mask'),
-      dropIns: items(item, 'drop_ins').map((dropIn) => ({
-        name: text(dropIn, 'name'),
-        content: text(dropIn, 'content'),
+    fleet: decodeAssignments(section('fleet'), fleetOptions),
+    locksmith: decodeAssignments(section('locksmith'), locksmithOptions),
+    flannel: decodeAssignments(section('flannel'), flannelOptions),
+    oem: getStringMap(section('oem'), ['id', 'name', 'version_id', 'home_url', 'bug_report_url']),
+    update: getStringMap(section('update'), ['group', 'reboot_strategy', 'server']),
+    units: getMapItems(coreos, 'units').map((item) => ({
+      name: getString(item, 'name'),
+      runtime: getBool(item, 'runtime'),
+      enable: getBool(item, 'enable'),
+      content: getString(item, 'content'),
+      command: getString(item, 'command'),
+      mask: getBool(item, 'mask'),
+      dropIns: getMapItems(item, 'drop_ins').map((dropIn) => ({
+        name: getString(dropIn, 'name'),
+        content: getString(dropIn, 'content'),
         line: dropIn.at.line,
       })),
       line: item.at.line,
     })),
-    lines: new Map([...linesOf(root, ''), ...linesOf(coreos, 'coreos.')]),
+    lines: new Map([...collectKeyLines(root, ''), ...collectKeyLines(coreos, 'coreos.')]),
   };
 }
 
-function linesOf(node: TreeNode | undefined, prefix: string): (readonly [string, number])[] {
+function collectKeyLines(
+  node: TreeNode | undefined,
+  prefix: string,
+): (readonly [string, number])[] {
   if (node?.kind !== 'map') return [];
-  return node.entries.map(({ key, keyAt }) => [`${prefix}${key}`, keyAt.line]);
+  return node.entries.map(({ key, keyAt: keyPosition }) => [`${prefix}${key}`, keyPosition.line]);
 }
 
 function decodeUser(item: TreeNode): UserConfig {
   return {
-    name: text(item, 'name'),
-    passwd: text(item, 'passwd'),
-    gecos: text(item, 'gecos'),
-    homedir: text(item, 'homedir'),
-    noCreateHome: flag(item, 'no_create_home'),
-    primaryGroup: text(item, 'primary_group'),
-    groups: texts(item, 'groups'),
-    noUserGroup: flag(item, 'no_user_group'),
-    system: flag(item, 'system'),
-    noLogInit: flag(item, 'no_log_init'),
-    shell: text(item, 'shell'),
-    sshAuthorizedKeys: texts(item, 'ssh_authorized_keys'),
+    name: getString(item, 'name'),
+    passwd: getString(item, 'passwd'),
+    gecos: getString(item, 'gecos'),
+    homedir: getString(item, 'homedir'),
+    noCreateHome: getBool(item, 'no_create_home'),
+    primaryGroup: getString(item, 'primary_group'),
+    groups: getStrings(item, 'groups'),
+    noUserGroup: getBool(item, 'no_user_group'),
+    system: getBool(item, 'system'),
+    noLogInit: getBool(item, 'no_log_init'),
+    shell: getString(item, 'shell'),
+    sshAuthorizedKeys: getStrings(item, 'ssh_authorized_keys'),
     keySources: [
-      ...[text(item, 'coreos_ssh_import_github'), ...texts(item, 'coreos_ssh_import_github_users')]
+      ...[
+        getString(item, 'coreos_ssh_import_github'),
+        ...getStrings(item, 'coreos_ssh_import_github_users'),
+      ]
         .filter((user) => user !== '')
         .map((user) => ({ kind: 'github', user }) as const),
-      ...[text(item, 'coreos_ssh_import_url')]
+      ...[getString(item, 'coreos_ssh_import_url')]
         .filter((url) => url !== '')
         .map((url) => ({ kind: 'url', url }) as const),
     ],
@@ -97,15 +103,15 @@ function decodeUser(item: TreeNode): UserConfig {
 }
 
 /** Returns the options that are set, in table order. Go zero values (0, false, "") count as unset. */
-function assignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
-  const found: Assignment[] = [];
+function decodeAssignments(node: TreeNode | undefined, options: readonly Option[]): Assignment[] {
+  const assignments: Assignment[] = [];
   for (const { key, type, variable } of options) {
     const value = valueOf(node, key);
     if (value?.kind !== 'scalar') continue;
     const rendered = renderOption(value, type);
-    if (rendered !== undefined) found.push({ variable, value: rendered });
+    if (rendered !== undefined) assignments.push({ variable, value: rendered });
   }
-  return found;
+  return assignments;
 }
 
 function renderOption(
@@ -139,43 +145,43 @@ function renderOption(
 export function goFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value < 0 ? '-Inf' : '+Inf';
-  const [digits = '', power = '0'] = value.toExponential().split('e');
-  if (Number(power) >= -4 && Number(power) < 6) return String(value);
-  const sign = power.startsWith('-') ? '-' : '+';
-  return `${digits}e${sign}${power.replace(/^[+-]/, '').padStart(2, '0')}`;
+  const [digits = '', exponent = '0'] = value.toExponential().split('e');
+  if (Number(exponent) >= -4 && Number(exponent) < 6) return String(value);
+  const sign = exponent.startsWith('-') ? '-' : '+';
+  return `${digits}e${sign}${exponent.replace(/^[+-]/, '').padStart(2, '0')}`;
 }
 
-function named(node: TreeNode | undefined, keys: readonly string[]): Map<string, string> {
-  const found = new Map<string, string>();
+function getStringMap(node: TreeNode | undefined, keys: readonly string[]): Map<string, string> {
+  const values = new Map<string, string>();
   for (const key of keys) {
-    const value = text(node, key);
-    if (value !== '') found.set(key, value);
+    const value = getString(node, key);
+    if (value !== '') values.set(key, value);
   }
-  return found;
+  return values;
 }
 
-function text(node: TreeNode | undefined, key: string): string {
+function getString(node: TreeNode | undefined, key: string): string {
   const value = valueOf(node, key);
   return value?.kind === 'scalar' ? value.text : '';
 }
 
-function bytes(node: TreeNode | undefined, key: string): Buffer {
+function getBytes(node: TreeNode | undefined, key: string): Buffer {
   const value = valueOf(node, key);
   if (value?.kind !== 'scalar') return Buffer.alloc(0);
   return value.bytes ?? Buffer.from(value.text);
 }
 
-function flag(node: TreeNode | undefined, key: string): boolean {
+function getBool(node: TreeNode | undefined, key: string): boolean {
   const value = valueOf(node, key);
   return value?.kind === 'scalar' && value.type === 'bool' && value.value === true;
 }
 
-function items(node: TreeNode | undefined, key: string): readonly TreeNode[] {
+function getMapItems(node: TreeNode | undefined, key: string): readonly TreeNode[] {
   const value = valueOf(node, key);
   return value?.kind === 'list' ? value.items.filter((item) => item.kind === 'map') : [];
 }
 
-function texts(node: TreeNode | undefined, key: string): readonly string[] {
+function getStrings(node: TreeNode | undefined, key: string): readonly string[] {
   const value = valueOf(node, key);
   if (value?.kind !== 'list') return [];
   return value.items.flatMap((item) =>

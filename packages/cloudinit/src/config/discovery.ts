@@ -18,31 +18,31 @@ export type Discovery =
   /** Neither discovery nor initial-cluster is set, so etcd2 cannot start. */
   | ({ readonly kind: 'missing' } & Position);
 
-const publicService = /^https?:\/\/discovery\.etcd\.io(?:\/|$)/;
+const publicServicePattern = /^https?:\/\/discovery\.etcd\.io(?:\/|$)/;
 /**
  * Matches dummy tokens such as TOKEN, YOUR_TOKEN_HERE, your-token and xxxx, but not my-token, which
  * could be real.
  */
-const stopgap =
+const dummyTokenPattern =
   /^(?:[A-Z_-]*(?:TOKEN|URL|HERE)[A-Z_-]*|(?:your|the|insert|put|replace|change)[-_].*|token|x{3,})$/;
 
 /** Reads the etcd2 section, or the etcd 0.4 section if there is no etcd2 section. */
 export function readDiscovery(coreos: TreeNode | undefined): Discovery {
-  const name = ['etcd2', 'etcd'].find((one) => {
-    const section = valueOf(coreos, one);
+  const name = ['etcd2', 'etcd'].find((sectionName) => {
+    const section = valueOf(coreos, sectionName);
     return section?.kind === 'map' && section.entries.length > 0;
   });
   if (name === undefined) return { kind: 'none' };
   const section = valueOf(coreos, name);
   const value = valueOf(section, 'discovery');
   if (value?.kind === 'scalar' && value.text !== '') {
-    const problem = unfilled(value.text);
+    const problem = findDiscoveryUrlProblem(value.text);
     if (problem === undefined) return { kind: 'url', url: value.text };
     return { kind: 'unfilled', value: value.text, problem, ...value.at };
   }
   const isStatic = ['initial_cluster', 'discovery_srv'].some((key) => {
-    const named = valueOf(section, key);
-    return named?.kind === 'scalar' && named.text !== '';
+    const setting = valueOf(section, key);
+    return setting?.kind === 'scalar' && setting.text !== '';
   });
   if (isStatic) return { kind: 'static' };
   const key = entryOf(section, 'discovery') ?? entryOf(coreos, name);
@@ -50,16 +50,17 @@ export function readDiscovery(coreos: TreeNode | undefined): Discovery {
 }
 
 /** Describes what is wrong with a discovery URL. Returns undefined if it is usable. */
-function unfilled(value: string): string | undefined {
+function findDiscoveryUrlProblem(value: string): string | undefined {
   // Address variables are substituted before etcd2 sees the URL.
   const url = value.replace(/\$(?:public|private)_ipv[46]/g, '10.0.0.1');
-  const part = placeholderIn(url) ?? unknownVariable(url) ?? (stopgap.test(url) ? url : undefined);
-  if (part !== undefined) return `${part} was never filled in`;
+  const placeholder =
+    placeholderIn(url) ?? unknownVariable(url) ?? (dummyTokenPattern.test(url) ? url : undefined);
+  if (placeholder !== undefined) return `${placeholder} was never filled in`;
   if (!/^https?:\/\/[^/]/.test(url)) return `${value} is not a URL`;
   const token = /^https?:\/\/[^/]+\/(?:.*\/)?([^/?#]+)\/?(?:[?#].*)?$/.exec(url)?.[1];
   if (token === undefined) return 'the URL has no token';
-  if (stopgap.test(token)) return `${token} was never filled in`;
-  if (token === 'new' && publicService.test(url)) {
+  if (dummyTokenPattern.test(token)) return `${token} was never filled in`;
+  if (token === 'new' && publicServicePattern.test(url)) {
     return 'this URL creates tokens: use the URL that it returns';
   }
   return undefined;

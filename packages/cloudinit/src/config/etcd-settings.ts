@@ -4,7 +4,7 @@
 import { etcd2Options } from './options.js';
 import type { Assignment } from './cloud-config.js';
 
-const renamed: Readonly<Record<string, string>> = {
+const renamedVariables: Readonly<Record<string, string>> = {
   ETCD_PEER_ELECTION_TIMEOUT: 'ETCD_ELECTION_TIMEOUT',
   ETCD_PEER_HEARTBEAT_INTERVAL: 'ETCD_HEARTBEAT_INTERVAL',
   ETCD_SNAPSHOTCOUNT: 'ETCD_SNAPSHOT_COUNT',
@@ -13,11 +13,15 @@ const renamed: Readonly<Record<string, string>> = {
 
 /** Omits settings that etcd2 has no option for, such as `peers` and the old cluster size and delay settings. */
 export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[] {
-  const old = new Map(etcd.map(({ variable, value }) => [variable, value]));
-  const found = new Map([...addresses(old, '', '4001'), ...addresses(old, 'PEER_', '7001')]);
-  for (const [variable, value] of old) found.set(renamed[variable] ?? variable, value);
+  const oldSettings = new Map(etcd.map(({ variable, value }) => [variable, value]));
+  const newSettings = new Map([
+    ...translateAddresses(oldSettings, '', '4001'),
+    ...translateAddresses(oldSettings, 'PEER_', '7001'),
+  ]);
+  for (const [variable, value] of oldSettings)
+    newSettings.set(renamedVariables[variable] ?? variable, value);
   return etcd2Options.flatMap(({ variable }) => {
-    const value = found.get(variable);
+    const value = newSettings.get(variable);
     return value === undefined ? [] : [{ variable, value }];
   });
 }
@@ -25,10 +29,10 @@ export function etcd2FromEtcd(etcd: readonly Assignment[]): readonly Assignment[
 /** Renders the settings as the YAML lines of a `coreos.etcd2` section. */
 export function etcd2Section(settings: readonly Assignment[]): readonly string[] {
   const lines = etcd2Options.flatMap(({ key, variable }) => {
-    const value = settings.find((one) => one.variable === variable)?.value;
+    const value = settings.find((setting) => setting.variable === variable)?.value;
     if (value === undefined) return [];
-    const written = /^[\w/$.<][\w/$.,:=<>-]*$/.test(value) ? value : JSON.stringify(value);
-    return [`    ${key.replaceAll('_', '-')}: ${written}`];
+    const yamlValue = /^[\w/$.<][\w/$.,:=<>-]*$/.test(value) ? value : JSON.stringify(value);
+    return [`    ${key.replaceAll('_', '-')}: ${yamlValue}`];
   });
   return ['  etcd2:', ...lines];
 }
@@ -37,28 +41,28 @@ export function etcd2Section(settings: readonly Assignment[]): readonly string[]
  * Converts `addr` and `bind-addr` to URLs. Without `bind-addr`, etcd2 listens on all interfaces, on
  * the port of `addr`.
  */
-function addresses(
-  old: ReadonlyMap<string, string>,
+function translateAddresses(
+  oldSettings: ReadonlyMap<string, string>,
   prefix: '' | 'PEER_',
   defaultPort: string,
 ): (readonly [string, string])[] {
-  const address = old.get(`ETCD_${prefix}ADDR`);
-  const bound = old.get(`ETCD_${prefix}BIND_ADDR`);
-  const port = portOf(address) ?? defaultPort;
-  const scheme = old.has(`ETCD_${prefix}CERT_FILE`) ? 'https' : 'http';
-  const url = (host: string): string =>
+  const address = oldSettings.get(`ETCD_${prefix}ADDR`);
+  const bindAddress = oldSettings.get(`ETCD_${prefix}BIND_ADDR`);
+  const port = parsePort(address) ?? defaultPort;
+  const scheme = oldSettings.has(`ETCD_${prefix}CERT_FILE`) ? 'https' : 'http';
+  const toUrl = (host: string): string =>
     host.includes('://')
       ? host
-      : `${scheme}://${host}${portOf(host) === undefined ? `:${port}` : ''}`;
-  const advertised = prefix === '' ? 'ADVERTISE_CLIENT_URLS' : 'INITIAL_ADVERTISE_PEER_URLS';
-  const listening = prefix === '' ? 'LISTEN_CLIENT_URLS' : 'LISTEN_PEER_URLS';
-  if (address === undefined && bound === undefined) return [];
+      : `${scheme}://${host}${parsePort(host) === undefined ? `:${port}` : ''}`;
+  const advertiseVariable = prefix === '' ? 'ADVERTISE_CLIENT_URLS' : 'INITIAL_ADVERTISE_PEER_URLS';
+  const listenVariable = prefix === '' ? 'LISTEN_CLIENT_URLS' : 'LISTEN_PEER_URLS';
+  if (address === undefined && bindAddress === undefined) return [];
   return [
-    ...(address === undefined ? [] : [[`ETCD_${advertised}`, url(address)] as const]),
-    [`ETCD_${listening}`, url(bound ?? '0.0.0.0')],
+    ...(address === undefined ? [] : [[`ETCD_${advertiseVariable}`, toUrl(address)] as const]),
+    [`ETCD_${listenVariable}`, toUrl(bindAddress ?? '0.0.0.0')],
   ];
 }
 
-function portOf(address: string | undefined): string | undefined {
+function parsePort(address: string | undefined): string | undefined {
   return /:(\d+)\/?$/.exec(address ?? '')?.[1];
 }

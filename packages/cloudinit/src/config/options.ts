@@ -12,7 +12,7 @@ export type Option = {
   readonly variable: string;
 };
 
-function options(table: string): readonly Option[] {
+function parseOptionTable(table: string): readonly Option[] {
   return table
     .trim()
     .split('\n')
@@ -22,7 +22,7 @@ function options(table: string): readonly Option[] {
     });
 }
 
-export const etcdOptions = options(`
+export const etcdOptions = parseOptionTable(`
   addr string ETCD_ADDR
   advertise_client_urls string ETCD_ADVERTISE_CLIENT_URLS
   bind_addr string ETCD_BIND_ADDR
@@ -74,7 +74,7 @@ export const etcdOptions = options(`
   very_very_verbose bool ETCD_VERY_VERY_VERBOSE
 `);
 
-export const etcd2Options = options(`
+export const etcd2Options = parseOptionTable(`
   advertise_client_urls string ETCD_ADVERTISE_CLIENT_URLS
   ca_file string ETCD_CA_FILE
   cert_file string ETCD_CERT_FILE
@@ -118,7 +118,7 @@ export const etcd2Options = options(`
   wal_dir string ETCD_WAL_DIR
 `);
 
-export const fleetOptions = options(`
+export const fleetOptions = parseOptionTable(`
   agent_ttl string FLEET_AGENT_TTL
   authorized_keys_file string FLEET_AUTHORIZED_KEYS_FILE
   disable_engine bool FLEET_DISABLE_ENGINE
@@ -138,7 +138,7 @@ export const fleetOptions = options(`
   verify_units bool FLEET_VERIFY_UNITS
 `);
 
-export const flannelOptions = options(`
+export const flannelOptions = parseOptionTable(`
   etcd_endpoints string FLANNELD_ETCD_ENDPOINTS
   etcd_cafile string FLANNELD_ETCD_CAFILE
   etcd_certfile string FLANNELD_ETCD_CERTFILE
@@ -152,7 +152,7 @@ export const flannelOptions = options(`
   public_ip string FLANNELD_PUBLIC_IP
 `);
 
-export const locksmithOptions = options(`
+export const locksmithOptions = parseOptionTable(`
   endpoint string LOCKSMITHD_ENDPOINT
   etcd_cafile string LOCKSMITHD_ETCD_CAFILE
   etcd_certfile string LOCKSMITHD_ETCD_CERTFILE

@@ -2,35 +2,35 @@
 // scans the text twice.
 
 /** An IP address whose leading octets are masked with x, such as x.x.x.1. */
-const address = /\b[xX]{1,3}\.[xX]{1,3}\.[xX\d]{1,3}\.[xX\d]{1,3}\b/;
-const marks = anyOf([
+const maskedAddressPattern = /\b[xX]{1,3}\.[xX]{1,3}\.[xX\d]{1,3}\.[xX\d]{1,3}\b/;
+const placeholderPattern = anyOf([
   /<%[^%<>]*%>|<(?![\s=&(])[^<>]*>/, // ERB, <token>
   /\{\{[^{}]*\}\}|\{%[^%{}]*%\}|\[\[[^[\]]*\]\]/, // Jinja, Go, Handlebars
   /#\{[^{}]*\}|\$\([^()]*\)/, // Ruby, make
   /%[A-Z][A-Z_]{2,}%|@@?[A-Za-z_]+@@?|__[A-Za-z]\w*?__/, // Windows, autoconf
-  address,
+  maskedAddressPattern,
 ]);
 /** A stricter pattern for units, which must not match shell syntax, Docker format strings or systemd specifiers. */
-const marksInUnit = anyOf([
+const unitPlaceholderPattern = anyOf([
   /<%[^%<>]*%>|<(?:[A-Z][A-Z0-9_-]+|(?:your|my|insert)[-_ ]\w+|token)>/,
   /\{\{\s*[A-Za-z_][\w |-]*\}\}|\{%[^%{}]*%\}|@@[A-Za-z_]+@@/,
-  address,
+  maskedAddressPattern,
 ]);
 /** Matches any variable except the address variables, which are the only ones that are substituted. */
-const variable = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
+const unknownVariablePattern = /\$(?!(?:public|private)_ipv[46])(?:\{\w+\}|[A-Za-z_]\w*)/;
 
 /** Returns the first placeholder in `value`, if any. */
 export function placeholderIn(value: string): string | undefined {
-  return marks.exec(value)?.[0];
+  return placeholderPattern.exec(value)?.[0];
 }
 
 export function placeholderInUnit(line: string): string | undefined {
-  return marksInUnit.exec(line)?.[0];
+  return unitPlaceholderPattern.exec(line)?.[0];
 }
 
 /** Returns the first `$name` or `${name}` that is not substituted, if any. */
 export function unknownVariable(value: string): string | undefined {
-  return variable.exec(value)?.[0];
+  return unknownVariablePattern.exec(value)?.[0];
 }
 
 function anyOf(patterns: readonly RegExp[]): RegExp {

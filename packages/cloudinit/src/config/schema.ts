@@ -18,15 +18,15 @@ export type Schema =
       readonly deprecated: ReadonlyMap<string, string>;
     };
 
-const text: Schema = { kind: 'string' };
-const flag: Schema = { kind: 'bool' };
-const texts: Schema = { kind: 'list', of: text };
+const stringSchema: Schema = { kind: 'string' };
+const boolSchema: Schema = { kind: 'bool' };
+const stringListSchema: Schema = { kind: 'list', of: stringSchema };
 
-function pattern(expression: RegExp): Schema {
+function patternSchema(expression: RegExp): Schema {
   return { kind: 'string', pattern: expression };
 }
 
-function map(
+function mapSchema(
   keys: Readonly<Record<string, Schema>>,
   deprecated: Readonly<Record<string, string>> = {},
 ): Schema {
@@ -37,7 +37,7 @@ function map(
   };
 }
 
-function section(
+function sectionSchema(
   options: readonly Option[],
   patterns: Readonly<Record<string, RegExp>> = {},
   deprecated: Readonly<Record<string, string>> = {},
@@ -49,7 +49,7 @@ function section(
       expression === undefined ? { kind: type } : { kind: 'string', pattern: expression },
     ];
   });
-  return map(Object.fromEntries(keys), deprecated);
+  return mapSchema(Object.fromEntries(keys), deprecated);
 }
 
 export const commandPattern =
@@ -59,74 +59,75 @@ export const encodingPattern = /^(base64|b64|gz|gzip|gz\+base64|gzip\+base64|gz\
 export type Release = '1.9.3' | '1.14';
 
 export const strategyPattern = /^(best-effort|etcd-lock|reboot|off)$/;
-const windowStart =
+const windowStartPattern =
   /^((sun|mon|tue|wed|thu|fri|sat) )?0*([0-9]|1[0-9]|2[0-3]):0*([0-9]|[1-5][0-9])$/i;
 // The original's ^[-+]?([0-9]*(\.[0-9]*)?[a-z]+)+$ without its exponential backtracking.
-const windowLength = /^[-+]?(?!$)(?:[0-9]+(?:\.[0-9]*)?(?=[a-z])|\.[0-9]*(?=[a-z])|[a-z])+$/;
-const noEtcd = 'etcd2 options no longer work for etcd';
+const windowLengthPattern = /^[-+]?(?!$)(?:[0-9]+(?:\.[0-9]*)?(?=[a-z])|\.[0-9]*(?=[a-z])|[a-z])+$/;
+const etcd2OptionDeprecation = 'etcd2 options no longer work for etcd';
 const movedToEtcd2 = (
   'advertise_client_urls discovery_fallback discovery_srv discovery_proxy election_timeout ' +
   'force_new_cluster heartbeat_interval initial_advertise_peer_urls initial_cluster ' +
   'initial_cluster_state initial_cluster_token listen_client_urls listen_peer_urls max_snapshots ' +
   'max_wals proxy'
 ).split(' ');
-const fetchText = 'trying to fetch from a remote endpoint introduces too many intermittent errors';
+const keyImportDeprecation =
+  'trying to fetch from a remote endpoint introduces too many intermittent errors';
 
-const user = map(
+const userSchema = mapSchema(
   {
-    name: text,
-    passwd: text,
-    gecos: text,
-    homedir: text,
-    no_create_home: flag,
-    primary_group: text,
-    groups: texts,
-    no_user_group: flag,
-    system: flag,
-    no_log_init: flag,
-    shell: text,
-    ssh_authorized_keys: texts,
-    coreos_ssh_import_github: text,
-    coreos_ssh_import_github_users: texts,
-    coreos_ssh_import_url: text,
+    name: stringSchema,
+    passwd: stringSchema,
+    gecos: stringSchema,
+    homedir: stringSchema,
+    no_create_home: boolSchema,
+    primary_group: stringSchema,
+    groups: stringListSchema,
+    no_user_group: boolSchema,
+    system: boolSchema,
+    no_log_init: boolSchema,
+    shell: stringSchema,
+    ssh_authorized_keys: stringListSchema,
+    coreos_ssh_import_github: stringSchema,
+    coreos_ssh_import_github_users: stringListSchema,
+    coreos_ssh_import_url: stringSchema,
   },
   {
-    coreos_ssh_import_github: fetchText,
-    coreos_ssh_import_github_users: fetchText,
-    coreos_ssh_import_url: fetchText,
+    coreos_ssh_import_github: keyImportDeprecation,
+    coreos_ssh_import_github_users: keyImportDeprecation,
+    coreos_ssh_import_url: keyImportDeprecation,
   },
 );
 
-const unit = map({
-  name: text,
-  runtime: flag,
-  enable: flag,
-  content: text,
-  command: pattern(commandPattern),
-  mask: flag,
-  drop_ins: { kind: 'list', of: map({ name: text, content: text }) },
+const unitSchema = mapSchema({
+  name: stringSchema,
+  runtime: boolSchema,
+  enable: boolSchema,
+  content: stringSchema,
+  command: patternSchema(commandPattern),
+  mask: boolSchema,
+  drop_ins: { kind: 'list', of: mapSchema({ name: stringSchema, content: stringSchema }) },
 });
 
 /** The final release (1.14) targets a CoreOS that no longer ships etcd2 and fleet. */
-const lastStrategyPattern = /^(etcd-lock|reboot|off)$/;
-const shippedNoMore = Object.fromEntries(
+const finalStrategyPattern = /^(etcd-lock|reboot|off)$/;
+const finalReleaseDeprecations = Object.fromEntries(
   ['etcd', 'etcd2', 'fleet'].map((name) => [
     name,
     `${name} is no longer shipped in Container Linux`,
   ]),
 );
 
-function schemaOf(strategy: RegExp, deprecated: Readonly<Record<string, string>>): Schema {
-  return map({
-    ssh_authorized_keys: texts,
-    coreos: map(
+function buildSchema(strategy: RegExp, deprecated: Readonly<Record<string, string>>): Schema {
+  return mapSchema({
+    ssh_authorized_keys: stringListSchema,
+    coreos: mapSchema(
       {
-        etcd: section(
+        etcd: sectionSchema(
           etcdOptions,
           {},
-          Object.fromEntries(movedToEtcd2.map((key) => [key, noEtcd])),
+          Object.fromEntries(movedToEtcd2.map((key) => [key, etcd2OptionDeprecation])),
         ),
-        etcd2: section(
+        etcd2: sectionSchema(
           etcd2Options,
           { proxy: /^(on|off|readonly)$/ },
           {
@@ -134,43 +135,53 @@ function schemaOf(strategy: RegExp, deprecated: Readonly<Record<string, string>>
             peer_ca_file: 'peer_ca_file obsoleted peer_trusted_ca_file and peer_client_cert_auth',
           },
         ),
-        flannel: section(flannelOptions),
-        fleet: section(fleetOptions),
-        locksmith: section(locksmithOptions, {
-          window_start: windowStart,
-          window_length: windowLength,
+        flannel: sectionSchema(flannelOptions),
+        fleet: sectionSchema(fleetOptions),
+        locksmith: sectionSchema(locksmithOptions, {
+          window_start: windowStartPattern,
+          window_length: windowLengthPattern,
         }),
-        oem: map({ id: text, name: text, version_id: text, home_url: text, bug_report_url: text }),
-        update: map({ reboot_strategy: pattern(strategy), group: text, server: text }),
-        units: { kind: 'list', of: unit },
+        oem: mapSchema({
+          id: stringSchema,
+          name: stringSchema,
+          version_id: stringSchema,
+          home_url: stringSchema,
+          bug_report_url: stringSchema,
+        }),
+        update: mapSchema({
+          reboot_strategy: patternSchema(strategy),
+          group: stringSchema,
+          server: stringSchema,
+        }),
+        units: { kind: 'list', of: unitSchema },
       },
       deprecated,
     ),
     write_files: {
       kind: 'list',
-      of: map({
-        path: text,
-        content: text,
-        owner: text,
-        permissions: pattern(/^0?[0-7]{3,4}$/),
-        encoding: pattern(encodingPattern),
+      of: mapSchema({
+        path: stringSchema,
+        content: stringSchema,
+        owner: stringSchema,
+        permissions: patternSchema(/^0?[0-7]{3,4}$/),
+        encoding: patternSchema(encodingPattern),
       }),
     },
-    hostname: text,
-    users: { kind: 'list', of: user },
-    manage_etc_hosts: text,
+    hostname: stringSchema,
+    users: { kind: 'list', of: userSchema },
+    manage_etc_hosts: stringSchema,
   });
 }
 
 export const schemas: Readonly<Record<Release, Schema>> = {
-  '1.9.3': schemaOf(strategyPattern, {}),
-  '1.14': schemaOf(lastStrategyPattern, shippedNoMore),
+  '1.9.3': buildSchema(strategyPattern, {}),
+  '1.14': buildSchema(finalStrategyPattern, finalReleaseDeprecations),
 };
 export const cloudConfigSchema = schemas['1.9.3'];
 export const releases: readonly string[] = Object.keys(schemas);
 
-export function isRelease(text: string): text is Release {
-  return releases.includes(text);
+export function isRelease(name: string): name is Release {
+  return releases.includes(name);
 }
 
 /** Returns the Go type name that the original prints for an expected type. */

@@ -21,76 +21,99 @@ const cellsMax = 4_000_000;
 export function changedLines(
   before: readonly string[],
   after: readonly string[],
-  shown: { readonly before: readonly string[]; readonly after: readonly string[] } = {
+  display: { readonly before: readonly string[]; readonly after: readonly string[] } = {
     before,
     after,
   },
 ): readonly string[] {
-  const edits = editsOf(before, after);
-  const near = new Set<number>();
-  edits.forEach(({ mark }, at) => {
+  const edits = computeEdits(before, after);
+  const visibleIndexes = new Set<number>();
+  edits.forEach(({ mark }, index) => {
     if (mark === ' ') return;
-    for (let i = at - contextLines; i <= at + contextLines; i += 1) near.add(i);
+    for (let i = index - contextLines; i <= index + contextLines; i += 1) visibleIndexes.add(i);
   });
-  return edits.flatMap((edit, at) => {
-    if (!near.has(at)) return [];
-    const line = (edit.mark === '+' ? shown.after[edit.after] : shown.before[edit.before]) ?? '';
-    const head = near.has(at - 1) && at > 0 ? [] : [hunkHead(edits, near, at)];
-    return [...head, `${edit.mark}${line}`];
+  return edits.flatMap((edit, index) => {
+    if (!visibleIndexes.has(index)) return [];
+    const line =
+      (edit.mark === '+' ? display.after[edit.after] : display.before[edit.before]) ?? '';
+    const header =
+      visibleIndexes.has(index - 1) && index > 0
+        ? []
+        : [formatHunkHeader(edits, visibleIndexes, index)];
+    return [...header, `${edit.mark}${line}`];
   });
 }
 
-function hunkHead(edits: readonly Edit[], near: ReadonlySet<number>, from: number): string {
-  let end = from;
-  while (near.has(end) && end < edits.length) end += 1;
-  const hunk = edits.slice(from, end);
-  const range = (side: 'before' | 'after', other: Edit['mark']): string => {
-    const count = hunk.filter(({ mark }) => mark !== other).length;
+function formatHunkHeader(
+  edits: readonly Edit[],
+  visibleIndexes: ReadonlySet<number>,
+  firstIndex: number,
+): string {
+  let end = firstIndex;
+  while (visibleIndexes.has(end) && end < edits.length) end += 1;
+  const hunk = edits.slice(firstIndex, end);
+  const formatRange = (side: 'before' | 'after', excludedMark: Edit['mark']): string => {
+    const count = hunk.filter(({ mark }) => mark !== excludedMark).length;
     const start = (hunk[0]?.[side] ?? 0) + (count === 0 ? 0 : 1);
     return count === 1 ? String(start) : `${start},${count}`;
   };
-  return `@@ -${range('before', '+')} +${range('after', '-')} @@`;
+  return `@@ -${formatRange('before', '+')} +${formatRange('after', '-')} @@`;
 }
 
-function editsOf(a: readonly string[], b: readonly string[]): readonly Edit[] {
-  let start = 0;
-  while (start < a.length && start < b.length && a[start] === b[start]) start += 1;
-  let end = 0;
-  const isSame = (): boolean => a[a.length - 1 - end] === b[b.length - 1 - end];
-  while (end < a.length - start && end < b.length - start && isSame()) end += 1;
-  const [rows, columns] = [a.length - start - end, b.length - start - end];
-  const common = longestCommon(a.slice(start, start + rows), b.slice(start, start + columns));
+function computeEdits(a: readonly string[], b: readonly string[]): readonly Edit[] {
+  let prefixLength = 0;
+  while (prefixLength < a.length && prefixLength < b.length && a[prefixLength] === b[prefixLength])
+    prefixLength += 1;
+  let suffixLength = 0;
+  const suffixMatches = (): boolean =>
+    a[a.length - 1 - suffixLength] === b[b.length - 1 - suffixLength];
+  while (
+    suffixLength < a.length - prefixLength &&
+    suffixLength < b.length - prefixLength &&
+    suffixMatches()
+  )
+    suffixLength += 1;
+  const [rows, columns] = [
+    a.length - prefixLength - suffixLength,
+    b.length - prefixLength - suffixLength,
+  ];
+  const lcsLength = buildLcsTable(
+    a.slice(prefixLength, prefixLength + rows),
+    b.slice(prefixLength, prefixLength + columns),
+  );
   const edits: Edit[] = [];
   let [before, after] = [0, 0];
   const keep = (count: number): void => {
     for (let i = 0; i < count; i += 1) edits.push({ mark: ' ', before: before++, after: after++ });
   };
-  keep(start);
-  while (before < a.length - end || after < b.length - end) {
-    const [i, j] = [before - start, after - start];
+  keep(prefixLength);
+  while (before < a.length - suffixLength || after < b.length - suffixLength) {
+    const [i, j] = [before - prefixLength, after - prefixLength];
     if (i < rows && j < columns && a[before] === b[after]) keep(1);
-    else if (i < rows && (j === columns || common(i + 1, j) >= common(i, j + 1))) {
+    else if (i < rows && (j === columns || lcsLength(i + 1, j) >= lcsLength(i, j + 1))) {
       edits.push({ mark: '-', before: before++, after });
     } else edits.push({ mark: '+', before, after: after++ });
   }
-  keep(end);
+  keep(suffixLength);
   return edits;
 }
 
 /** Returns a function that gives the length of the longest common subsequence of `a.slice(i)` and `b.slice(j)`. */
-function longestCommon(
+function buildLcsTable(
   a: readonly string[],
   b: readonly string[],
 ): (i: number, j: number) => number {
   const width = b.length + 1;
   if (width * (a.length + 1) > cellsMax) return () => 0;
   const lengths = new Uint32Array(width * (a.length + 1));
-  const at = (i: number, j: number): number => lengths[i * width + j] ?? 0;
+  const lengthAt = (i: number, j: number): number => lengths[i * width + j] ?? 0;
   for (let i = a.length - 1; i >= 0; i -= 1) {
     for (let j = b.length - 1; j >= 0; j -= 1) {
       lengths[i * width + j] =
-        a[i] === b[j] ? at(i + 1, j + 1) + 1 : Math.max(at(i + 1, j), at(i, j + 1));
+        a[i] === b[j]
+          ? lengthAt(i + 1, j + 1) + 1
+          : Math.max(lengthAt(i + 1, j), lengthAt(i, j + 1));
     }
   }
-  return at;
+  return lengthAt;
 }

@@ -24,65 +24,79 @@ export type PlanChange = {
 export function comparePlans(
   before: readonly Step[],
   after: readonly Step[],
-  { secrets = false }: { readonly secrets?: boolean } = {},
+  { secrets: showSecrets = false }: { readonly secrets?: boolean } = {},
 ): readonly PlanChange[] {
-  const [old, now] = [effectsOf(before), effectsOf(after)];
-  return [...new Set([...old.keys(), ...now.keys()])].flatMap((key) => {
-    const found = compare(old.get(key), now.get(key), secrets);
-    return found === undefined ? [] : [found];
+  const [oldEffects, newEffects] = [effectsOf(before), effectsOf(after)];
+  return [...new Set([...oldEffects.keys(), ...newEffects.keys()])].flatMap((key) => {
+    const change = compareEffects(oldEffects.get(key), newEffects.get(key), showSecrets);
+    return change === undefined ? [] : [change];
   });
 }
 
-function compare(
-  old: Effect | undefined,
-  now: Effect | undefined,
-  secrets: boolean,
+function compareEffects(
+  oldEffect: Effect | undefined,
+  newEffect: Effect | undefined,
+  showSecrets: boolean,
 ): PlanChange | undefined {
-  const { kind, subject } = (now ?? old) as Effect;
+  const { kind, subject } = (newEffect ?? oldEffect) as Effect;
   if (kind === 'order')
-    return hasSameOrder(old, now) ? undefined : { kind, subject, change: 'changed', facts: [] };
-  const names = [...new Set([...(old?.facts.keys() ?? []), ...(now?.facts.keys() ?? [])])];
-  const facts = names.flatMap((name) => {
-    const [a, b] = [old?.facts.get(name) ?? null, now?.facts.get(name) ?? null];
+    return hasSameOrder(oldEffect, newEffect)
+      ? undefined
+      : { kind, subject, change: 'changed', facts: [] };
+  const names = [
+    ...new Set([...(oldEffect?.facts.keys() ?? []), ...(newEffect?.facts.keys() ?? [])]),
+  ];
+  const attributes = names.flatMap((name) => {
+    const [a, b] = [oldEffect?.facts.get(name) ?? null, newEffect?.facts.get(name) ?? null];
     if (a === b) return [];
-    const shown = (value: string | null): string | null =>
-      value === null || secrets
+    const redact = (value: string | null): string | null =>
+      value === null || showSecrets
         ? value
         : isSecretName(`${subject} ${name}`)
           ? notShown
           : hideSecrets(value);
-    return [{ name, before: shown(a), after: shown(b) }];
+    return [{ name, before: redact(a), after: redact(b) }];
   });
-  const change = old === undefined ? 'added' : now === undefined ? 'removed' : 'changed';
-  const lines = old === undefined || now === undefined ? [] : changedContent(old, now, secrets);
-  if (change === 'changed' && facts.length === 0 && lines.length === 0) return undefined;
-  return { kind, subject, change, facts, ...(lines.length === 0 ? {} : { lines }) };
+  const change =
+    oldEffect === undefined ? 'added' : newEffect === undefined ? 'removed' : 'changed';
+  const lines =
+    oldEffect === undefined || newEffect === undefined
+      ? []
+      : diffContent(oldEffect, newEffect, showSecrets);
+  if (change === 'changed' && attributes.length === 0 && lines.length === 0) return undefined;
+  return { kind, subject, change, facts: attributes, ...(lines.length === 0 ? {} : { lines }) };
 }
 
-function changedContent(old: Effect, now: Effect, secrets: boolean): readonly string[] {
-  const [a, b] = [old.bytes, now.bytes];
+function diffContent(
+  oldEffect: Effect,
+  newEffect: Effect,
+  showSecrets: boolean,
+): readonly string[] {
+  const [a, b] = [oldEffect.bytes, newEffect.bytes];
   if (a === undefined || b === undefined || a.equals(b)) return [];
   const isText = [a, b].every((bytes) => Buffer.from(bytes.toString()).equals(bytes));
   if (!isText) return [`binary content: ${a.length} bytes before, ${b.length} bytes now`];
-  const isPrivate = [old, now].some(({ facts }) => /00$/.test(facts.get('mode') ?? ''));
-  if (isPrivate && !secrets)
+  const isPrivate = [oldEffect, newEffect].some(({ facts: attributes }) =>
+    /00$/.test(attributes.get('mode') ?? ''),
+  );
+  if (isPrivate && !showSecrets)
     return ['the content differs (hidden, because only its owner may read it)'];
-  const [before, after] = [linesOf(a), linesOf(b)];
-  if (secrets) return changedLines(before, after);
-  const shown = { before: withoutSecrets(before), after: withoutSecrets(after) };
-  return changedLines(before, after, shown);
+  const [before, after] = [toDiffLines(a), toDiffLines(b)];
+  if (showSecrets) return changedLines(before, after);
+  const redacted = { before: withoutSecrets(before), after: withoutSecrets(after) };
+  return changedLines(before, after, redacted);
 }
 
 /** Marks a last line that has no newline, so that it differs from the same line with one. */
-function linesOf(bytes: Buffer): readonly string[] {
+function toDiffLines(bytes: Buffer): readonly string[] {
   const lines = bytes.toString().split('\n');
   const last = lines.pop() ?? '';
   return last === '' ? lines : [...lines, `${last} (no newline at end of file)`];
 }
 
 /** Compares the order of only those items that both plans contain. */
-function hasSameOrder(old: Effect | undefined, now: Effect | undefined): boolean {
-  const common = (one: Effect | undefined, other: Effect | undefined): string =>
-    [...(one?.facts.keys() ?? [])].filter((word) => other?.facts.has(word) === true).join('\n');
-  return common(old, now) === common(now, old);
+function hasSameOrder(oldEffect: Effect | undefined, newEffect: Effect | undefined): boolean {
+  const commonKeys = (effect: Effect | undefined, other: Effect | undefined): string =>
+    [...(effect?.facts.keys() ?? [])].filter((key) => other?.facts.has(key) === true).join('\n');
+  return commonKeys(oldEffect, newEffect) === commonKeys(newEffect, oldEffect);
 }

@@ -30,12 +30,12 @@ export type Effect = {
 
 /** Returns the effects, keyed by kind and subject. */
 export function effectsOf(steps: readonly Step[]): ReadonlyMap<string, Effect> {
-  const effects = new Effects();
-  for (const step of steps) effects.add(step);
-  return effects.found;
+  const collector = new EffectCollector();
+  for (const step of steps) collector.add(step);
+  return collector.found;
 }
 
-class Effects {
+class EffectCollector {
   readonly found = new Map<string, Effect>();
 
   add(step: Step): void {
@@ -75,10 +75,13 @@ class Effects {
         this.#set('unit', step.unit, { enabled: step.runtime ? 'until the next boot' : 'yes' });
         break;
       case 'unit-command': {
-        const { facts } = this.#set('unit', step.unit, {});
-        const earlier = facts.get('command');
-        facts.set('command', earlier === undefined ? step.command : `${earlier}, ${step.command}`);
-        this.#inOrder('commands to units', `${step.command} ${step.unit}`);
+        const { facts: attributes } = this.#set('unit', step.unit, {});
+        const previousCommands = attributes.get('command');
+        attributes.set(
+          'command',
+          previousCommands === undefined ? step.command : `${previousCommands}, ${step.command}`,
+        );
+        this.#recordOrder('commands to units', `${step.command} ${step.unit}`);
         break;
       }
       case 'note':
@@ -100,52 +103,62 @@ class Effects {
       if (passwd !== '') this.#set('user', name, password);
       return;
     }
-    const flags = { noCreateHome: 'no home folder', noUserGroup: 'no group', system: 'system' };
-    const given = {
+    const flagLabels = {
+      noCreateHome: 'no home folder',
+      noUserGroup: 'no group',
+      system: 'system',
+    };
+    const fields = {
       comment: gecos,
       home: homedir,
       group: primaryGroup,
       groups: groups.join(', '),
       shell,
       ...Object.fromEntries(
-        Object.entries(flags).map(([key, word]) => [
-          word,
-          user[key as keyof typeof flags] ? 'yes' : '',
+        Object.entries(flagLabels).map(([key, label]) => [
+          label,
+          user[key as keyof typeof flagLabels] ? 'yes' : '',
         ]),
       ),
     };
-    const facts = Object.entries(given).filter(([, value]) => value !== '');
-    this.#set('user', name, { ...password, ...Object.fromEntries(facts) });
+    const attributes = Object.entries(fields).filter(([, value]) => value !== '');
+    this.#set('user', name, { ...password, ...Object.fromEntries(attributes) });
     // The order of creation determines the UIDs.
-    this.#inOrder('new users', name);
+    this.#recordOrder('new users', name);
   }
 
   #addFile(step: Step & { readonly kind: 'file' }): void {
     const { path, bytes } = step;
-    const place = unitPlace(path);
+    const unitLocation = unitPlace(path);
     const settings = settingsOf(path, bytes.toString());
     for (const { name, value } of settings ?? []) {
-      this.#set('setting', `${place?.unit.replace(/\.service$/, '') ?? ''} ${name}`, { value });
+      this.#set('setting', `${unitLocation?.unit.replace(/\.service$/, '') ?? ''} ${name}`, {
+        value,
+      });
     }
     if (settings !== undefined) return;
-    const kind = place === undefined ? 'file' : place.dropIn === undefined ? 'unit' : 'drop-in';
-    const subject = place === undefined ? path : [place.unit, place.dropIn ?? []].flat().join(' ');
+    const kind =
+      unitLocation === undefined ? 'file' : unitLocation.dropIn === undefined ? 'unit' : 'drop-in';
+    const subject =
+      unitLocation === undefined
+        ? path
+        : [unitLocation.unit, unitLocation.dropIn ?? []].flat().join(' ');
     const effect = this.#set(kind, subject, {
-      ...(place === undefined ? {} : { folder: posix.dirname(path) }),
+      ...(unitLocation === undefined ? {} : { folder: posix.dirname(path) }),
       ...rightsOf(step),
     });
     effect.bytes = bytes;
   }
 
-  #inOrder(subject: string, word: string): void {
-    const { facts } = this.#set('order', subject, {});
-    facts.set(word, String(facts.size));
+  #recordOrder(subject: string, item: string): void {
+    const { facts: attributes } = this.#set('order', subject, {});
+    attributes.set(item, String(attributes.size));
   }
 
-  #set(kind: EffectKind, subject: string, facts: Readonly<Record<string, string>>): Effect {
+  #set(kind: EffectKind, subject: string, attributes: Readonly<Record<string, string>>): Effect {
     const key = `${kind} ${subject}`;
     const effect = this.found.get(key) ?? { kind, subject, facts: new Map<string, string>() };
-    for (const [name, value] of Object.entries(facts)) effect.facts.set(name, value);
+    for (const [name, value] of Object.entries(attributes)) effect.facts.set(name, value);
     this.found.set(key, effect);
     return effect;
   }

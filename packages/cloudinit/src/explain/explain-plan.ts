@@ -47,7 +47,7 @@ export type ExplainedStep = {
 };
 
 /** An explained step, with the file content that it writes, if any. */
-export type Written = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
+export type StepWithContent = { readonly step: ExplainedStep; readonly bytes: Buffer | undefined };
 
 /** Explains the steps in execution order. */
 export function explainPlan(config: CloudConfig, addresses: Addresses): readonly ExplainedStep[] {
@@ -55,43 +55,53 @@ export function explainPlan(config: CloudConfig, addresses: Addresses): readonly
 }
 
 /** Like `explainPlan`, but includes the content of each file, which may contain secrets. */
-export function explainWritten(config: CloudConfig, addresses: Addresses): readonly Written[] {
-  const problems: Written[] = [];
+export function explainWritten(
+  config: CloudConfig,
+  addresses: Addresses,
+): readonly StepWithContent[] {
+  const problems: StepWithContent[] = [];
   const onFailure = ({ message }: Error): void => {
-    problems.push({ step: problem(message), bytes: undefined });
+    problems.push({ step: explainProblem(message), bytes: undefined });
   };
   const steps = planCloudConfig(config, addresses, { onFailure });
-  const texts = unitTexts(steps);
+  const unitInfos = collectUnitInfos(steps);
   const explained = steps.flatMap((step) => {
-    const found = explain(step, texts);
-    if (found === undefined) return [];
+    const explanation = explainStep(step, unitInfos);
+    if (explanation === undefined) return [];
     const bytes = step.kind === 'file' ? step.bytes : undefined;
-    const words = escapeControls(found.words);
-    return [{ step: { ...found, words, line: found.line ?? step.line ?? null }, bytes }];
+    const description = escapeControls(explanation.words);
+    return [
+      {
+        step: { ...explanation, words: description, line: explanation.line ?? step.line ?? null },
+        bytes,
+      },
+    ];
   });
-  return [...explained, ...storeStart(steps), ...problems];
+  return [...explained, ...explainImplicitEtcdStart(steps), ...problems];
 }
 
 /** A Corral node starts etcd2 if it is configured, even if no unit entry starts it. */
-function storeStart(steps: readonly Step[]): readonly Written[] {
+function explainImplicitEtcdStart(steps: readonly Step[]): readonly StepWithContent[] {
   const unit = 'etcd2.service';
   const isConfigured = steps.some(
     (step) => step.kind === 'file' && step.path.endsWith(`/${unit}.d/20-cloudinit.conf`),
   );
-  const isSettled = steps.some(
+  const isManagedByConfig = steps.some(
     (step) =>
       (step.kind === 'mask' || step.kind === 'enable' || step.kind === 'unit-command') &&
       /^etcd2?\.service$/.test(step.unit),
   );
-  if (!isConfigured || isSettled) return [];
-  const words = `starts ${unit}, because the file configures it (only on Corral nodes)`;
-  return [{ step: { kind: 'command', subject: unit, words, line: null }, bytes: undefined }];
+  if (!isConfigured || isManagedByConfig) return [];
+  const description = `starts ${unit}, because the file configures it (only on Corral nodes)`;
+  return [
+    { step: { kind: 'command', subject: unit, words: description, line: null }, bytes: undefined },
+  ];
 }
 
-type Explained = Omit<ExplainedStep, 'line'> & { readonly line?: number | null };
+type Explanation = Omit<ExplainedStep, 'line'> & { readonly line?: number | null };
 
 /** Returns undefined for steps that have no effect on a booting node. */
-function explain(step: Step, texts: UnitTexts): Explained | undefined {
+function explainStep(step: Step, unitInfos: UnitInfos): Explanation | undefined {
   switch (step.kind) {
     case 'hostname':
       return { kind: 'hostname', subject: step.name, words: `sets the host name to ${step.name}` };
@@ -100,8 +110,8 @@ function explain(step: Step, texts: UnitTexts): Explained | undefined {
     case 'ssh-keys':
       return { kind: 'ssh-keys', subject: step.user, words: keysWords(step.user, step.keys) };
     case 'import-keys': {
-      const words = `authorizes the SSH keys of ${whose(step.from)} for ${step.user}`;
-      return { kind: 'ssh-keys', subject: step.user, words };
+      const description = `authorizes the SSH keys of ${whose(step.from)} for ${step.user}`;
+      return { kind: 'ssh-keys', subject: step.user, words: description };
     }
     case 'file':
       return explainFile(step);
@@ -118,7 +128,7 @@ function explain(step: Step, texts: UnitTexts): Explained | undefined {
         words: `masks ${step.unit}: nothing can start it`,
       };
     case 'enable':
-      return { kind: 'enable', subject: step.unit, words: enableWords(step.unit, texts) };
+      return { kind: 'enable', subject: step.unit, words: describeEnable(step.unit, unitInfos) };
     case 'unit-command':
       return {
         kind: 'command',
@@ -127,7 +137,7 @@ function explain(step: Step, texts: UnitTexts): Explained | undefined {
       };
     case 'note':
     case 'problem':
-      return problem(step.text);
+      return explainProblem(step.text);
     // /run is empty at boot, so there is no mask to remove.
     case 'unmask':
     case 'daemon-reload':
@@ -140,27 +150,33 @@ function explain(step: Step, texts: UnitTexts): Explained | undefined {
   }
 }
 
-function explainValues(file: string, values: readonly (readonly [string, string])[]): Explained {
-  const words = values.map(([name, value]) => `${name}=${value}`).join(', ');
-  return { kind: 'file', subject: file, words: `sets ${words} in ${file}` };
+function explainValues(file: string, values: readonly (readonly [string, string])[]): Explanation {
+  const assignments = values.map(([name, value]) => `${name}=${value}`).join(', ');
+  return { kind: 'file', subject: file, words: `sets ${assignments} in ${file}` };
 }
 
-function explainFile(step: Step & { readonly kind: 'file' }): Explained {
+function explainFile(step: Step & { readonly kind: 'file' }): Explanation {
   const { path, bytes } = step;
   const file: ExplainedFile = { path, ...rightsOf(step), size: bytes.length };
-  const place = unitPlace(path);
-  if (place === undefined) {
+  const unitLocation = unitPlace(path);
+  if (unitLocation === undefined) {
     return { kind: 'file', subject: path, words: `writes ${path}`, file };
   }
-  const { unit, dropIn } = place;
+  const { unit, dropIn } = unitLocation;
   if (dropIn === undefined) {
-    const until = path.startsWith('/run/') ? ' until the next boot' : '';
-    return { kind: 'unit', subject: unit, words: `writes unit ${unit}${until}`, file };
+    const lifetimeSuffix = path.startsWith('/run/') ? ' until the next boot' : '';
+    return { kind: 'unit', subject: unit, words: `writes unit ${unit}${lifetimeSuffix}`, file };
   }
   const settings = settingsOf(path, bytes.toString());
   if (settings !== undefined) {
-    const shown = settings.map(withoutSecret);
-    return { kind: 'settings', subject: unit, words: `configures ${unit}`, file, settings: shown };
+    const redactedSettings = settings.map(withoutSecret);
+    return {
+      kind: 'settings',
+      subject: unit,
+      words: `configures ${unit}`,
+      file,
+      settings: redactedSettings,
+    };
   }
   return { kind: 'drop-in', subject: unit, words: `adds drop-in ${dropIn} to ${unit}`, file };
 }
@@ -169,35 +185,35 @@ function explainFile(step: Step & { readonly kind: 'file' }): Explained {
  * For each unit that the config writes files for: whether they include the unit file itself, and
  * whether any has an [Install] section.
  */
-type UnitTexts = ReadonlyMap<string, { readonly isWhole: boolean; readonly hasInstall: boolean }>;
+type UnitInfos = ReadonlyMap<string, { readonly isWhole: boolean; readonly hasInstall: boolean }>;
 
-function unitTexts(steps: readonly Step[]): UnitTexts {
-  const found = new Map<string, { isWhole: boolean; hasInstall: boolean }>();
+function collectUnitInfos(steps: readonly Step[]): UnitInfos {
+  const unitInfos = new Map<string, { isWhole: boolean; hasInstall: boolean }>();
   for (const step of steps) {
-    const place = step.kind === 'file' ? unitPlace(step.path) : undefined;
-    if (step.kind !== 'file' || place === undefined) continue;
-    const known = found.get(place.unit) ?? { isWhole: false, hasInstall: false };
-    known.isWhole ||= place.dropIn === undefined;
-    known.hasInstall ||= /^[ \t]*\[Install\]/m.test(step.bytes.toString());
-    found.set(place.unit, known);
+    const unitLocation = step.kind === 'file' ? unitPlace(step.path) : undefined;
+    if (step.kind !== 'file' || unitLocation === undefined) continue;
+    const info = unitInfos.get(unitLocation.unit) ?? { isWhole: false, hasInstall: false };
+    info.isWhole ||= unitLocation.dropIn === undefined;
+    info.hasInstall ||= /^[ \t]*\[Install\]/m.test(step.bytes.toString());
+    unitInfos.set(unitLocation.unit, info);
   }
-  return found;
+  return unitInfos;
 }
 
 /**
  * Enabling a unit has no effect if it has no [Install] section. That is only known for units whose
  * file the config writes. (systemctl(1))
  */
-function enableWords(unit: string, texts: UnitTexts): string {
-  const text = texts.get(unit);
-  return text?.isWhole === true && !text.hasInstall
+function describeEnable(unit: string, unitInfos: UnitInfos): string {
+  const info = unitInfos.get(unit);
+  return info?.isWhole === true && !info.hasInstall
     ? `enables ${unit}, which has no effect: it has no [Install] section`
     : `enables ${unit}, so it starts at boot`;
 }
 
 /** A "line N: " prefix in the message becomes the step's `line`. */
-function problem(message: string): ExplainedStep {
-  const [, line, words = message] = /^line (\d+): ([^]*)$/.exec(message) ?? [];
-  const at = line === undefined ? null : Number(line);
-  return { kind: 'problem', subject: '', words: escapeControls(words), line: at };
+function explainProblem(message: string): ExplainedStep {
+  const [, line, description = message] = /^line (\d+): ([^]*)$/.exec(message) ?? [];
+  const lineNumber = line === undefined ? null : Number(line);
+  return { kind: 'problem', subject: '', words: escapeControls(description), line: lineNumber };
 }

@@ -3,50 +3,51 @@
 
 export const notShown = '(not shown)';
 
-const keyBegins = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
-const keyEnds = /-----END [A-Z ]*PRIVATE KEY-----/;
+const privateKeyStartPattern = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
+const privateKeyEndPattern = /-----END [A-Z ]*PRIVATE KEY-----/;
 /** Matches a password hash in the format of /etc/shadow. (crypt(5)) */
-const hash = /\$(?:1|2[abxy]|5|6|7|y|gy|sha1)\$[./A-Za-z0-9$=,+-]{8,}/g;
-const secretName =
+const passwordHashPattern = /\$(?:1|2[abxy]|5|6|7|y|gy|sha1)\$[./A-Za-z0-9$=,+-]{8,}/g;
+const secretNamePattern =
   /pass(?:word|wd|phrase)?|secret|token|credentials?|(?:api|access|private)[-_]?key|auth/;
 /**
  * Matches assignments such as `DB_PASSWORD=a` and `"auth": "a"`. After a space instead of "=" or
  * ":", the value must have at least 12 characters.
  */
-const assignment = new RegExp(
-  `((?<![A-Za-z])(?:${secretName.source})["']?(?:\\s*[:=]\\s*|\\s+(?=["']?\\S{12})))` +
+const secretAssignmentPattern = new RegExp(
+  `((?<![A-Za-z])(?:${secretNamePattern.source})["']?(?:\\s*[:=]\\s*|\\s+(?=["']?\\S{12})))` +
     `(?:"[^"]*"|'[^']*'|[^\\s"',;]+)`,
   'gi',
 );
 /** Matches command-line flags such as `--password a`, with a value of any length. */
-const option = new RegExp(
-  `(\\s--?[\\w-]*(?:${secretName.source})(?![\\w-]*(?:file|path|dir))[\\w-]*(?:=|\\s+))(?:"[^"]*"|'[^']*'|[^\\s"'-][^\\s"']*)`,
+const secretFlagPattern = new RegExp(
+  `(\\s--?[\\w-]*(?:${secretNamePattern.source})(?![\\w-]*(?:file|path|dir))[\\w-]*(?:=|\\s+))(?:"[^"]*"|'[^']*'|[^\\s"'-][^\\s"']*)`,
   'gi',
 );
-const bearer = /\b(Bearer|Basic) +[\w.~+/=-]{8,}/g;
-const inUrl = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
+const authHeaderPattern = /\b(Bearer|Basic) +[\w.~+/=-]{8,}/g;
+const urlPasswordPattern = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
 
 /** Redacts the secrets in each line, including private keys that span several lines. */
 export function withoutSecrets(lines: readonly string[]): readonly string[] {
-  let isKey = false;
+  let isInsideKey = false;
   return lines.map((line) => {
-    const begins = keyBegins.test(line);
-    const wasKey = isKey;
-    isKey = (isKey || begins) && !keyEnds.test(line);
-    if (wasKey && isKey) return notShown;
-    if (begins && !isKey) return line.replace(/KEY-----.*-----END/, `KEY-----${notShown}-----END`);
-    return wasKey || begins ? line : hideSecrets(line);
+    const startsKey = privateKeyStartPattern.test(line);
+    const wasInsideKey = isInsideKey;
+    isInsideKey = (isInsideKey || startsKey) && !privateKeyEndPattern.test(line);
+    if (wasInsideKey && isInsideKey) return notShown;
+    if (startsKey && !isInsideKey)
+      return line.replace(/KEY-----.*-----END/, `KEY-----${notShown}-----END`);
+    return wasInsideKey || startsKey ? line : hideSecrets(line);
   });
 }
 
 /** Redacts the secrets in a single line. */
 export function hideSecrets(line: string): string {
   return line
-    .replace(hash, notShown)
-    .replace(bearer, `$1 ${notShown}`)
-    .replace(inUrl, `$1${notShown}@`)
-    .replace(option, `$1${notShown}`)
-    .replace(assignment, `$1${notShown}`);
+    .replace(passwordHashPattern, notShown)
+    .replace(authHeaderPattern, `$1 ${notShown}`)
+    .replace(urlPasswordPattern, `$1${notShown}@`)
+    .replace(secretFlagPattern, `$1${notShown}`)
+    .replace(secretAssignmentPattern, `$1${notShown}`);
 }
 
 /** Whether a setting with this name holds a secret. */

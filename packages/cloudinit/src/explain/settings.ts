@@ -4,18 +4,18 @@ import { hideSecrets, isSecretName, notShown } from './secrets.js';
 
 export type Setting = { readonly name: string; readonly value: string };
 
-const sectionDropIn = /\/20-cloudinit\.conf$/;
+const generatedDropInPattern = /\/20-cloudinit\.conf$/;
 
 /**
  * Returns the unredacted settings in a drop-in that was generated from a section, or undefined for
  * any other file.
  */
 export function settingsOf(path: string, text: string): readonly Setting[] | undefined {
-  const [head, ...lines] = text.trimEnd().split('\n');
-  if (!sectionDropIn.test(path) || head !== '[Service]') return undefined;
-  const settings = lines.map((line) => /^Environment="[A-Z\d]+_([A-Z\d_]+)=(.*)"$/.exec(line));
-  if (settings.includes(null)) return undefined;
-  return settings.map((match) => {
+  const [firstLine, ...lines] = text.trimEnd().split('\n');
+  if (!generatedDropInPattern.test(path) || firstLine !== '[Service]') return undefined;
+  const matches = lines.map((line) => /^Environment="[A-Z\d]+_([A-Z\d_]+)=(.*)"$/.exec(line));
+  if (matches.includes(null)) return undefined;
+  return matches.map((match) => {
     const [name = '', value = ''] = match?.slice(1) ?? [];
     return { name: name.toLowerCase().replaceAll('_', '-'), value };
   });

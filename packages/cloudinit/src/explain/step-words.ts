@@ -2,7 +2,7 @@
 import { keyFields, whyNoKey } from '../check/ssh-key.js';
 import type { UserConfig } from '../config/cloud-config.js';
 
-const namedKeysMax = 3;
+const listedKeysMax = 3;
 
 /** Whether the user already exists on CoreOS before any cloud-config is applied. */
 export function isShippedUser(name: string): boolean {
@@ -11,7 +11,7 @@ export function isShippedUser(name: string): boolean {
 
 export const hostsWords = 'maps the host name to 127.0.0.1 in /etc/hosts';
 
-const commands: Readonly<Record<string, (unit: string) => string>> = {
+const commandDescriptions: Readonly<Record<string, (unit: string) => string>> = {
   start: (unit) => `starts ${unit}`,
   stop: (unit) => `stops ${unit}`,
   restart: (unit) => `restarts ${unit}`,
@@ -22,7 +22,7 @@ const commands: Readonly<Record<string, (unit: string) => string>> = {
 };
 
 export function commandWords(command: string, unit: string): string {
-  return commands[command]?.(unit) ?? `${command} ${unit}`;
+  return commandDescriptions[command]?.(unit) ?? `${command} ${unit}`;
 }
 
 /** For a user that already exists, only the password is set. */
@@ -33,25 +33,30 @@ export function userWords(user: UserConfig): string {
       ? `leaves user ${name} unchanged: it already exists on CoreOS`
       : `sets the password of user ${name}`;
   }
-  const all = [...new Set([primaryGroup, ...groups])].filter((group) => group !== '');
-  const facts = [
+  const allGroups = [...new Set([primaryGroup, ...groups])].filter((group) => group !== '');
+  const details = [
     passwd === '' ? 'without a password' : 'with a password',
-    ...(all.length === 0 ? [] : [`in ${all.length === 1 ? 'group' : 'groups'} ${all.join(', ')}`]),
+    ...(allGroups.length === 0
+      ? []
+      : [`in ${allGroups.length === 1 ? 'group' : 'groups'} ${allGroups.join(', ')}`]),
     ...(shell === '' ? [] : [`shell ${shell}`]),
     ...(noCreateHome ? ['no home directory'] : homedir === '' ? [] : [`home ${homedir}`]),
   ];
-  return `creates ${system ? 'system user' : 'user'} ${name}: ${facts.join('; ')}`;
+  return `creates ${system ? 'system user' : 'user'} ${name}: ${details.join('; ')}`;
 }
 
 export function keysWords(user: string, keys: readonly string[]): string {
-  const good = keys.filter((key) => whyNoKey(key) === undefined);
-  const bad = keys.length - good.length;
-  const unusable = bad === 0 ? '' : `; ${bad} of the lines ${bad === 1 ? 'is' : 'are'} not valid`;
-  if (good.length === 0) return `writes no usable SSH key for ${user}${unusable}`;
-  const names = good.slice(0, namedKeysMax).map(keyName);
-  if (good.length > namedKeysMax) names.push(`${good.length - namedKeysMax} more`);
-  const count = good.length === 1 ? 'an SSH key' : `${good.length} SSH keys`;
-  return `authorizes ${count} for ${user}: ${names.join(', ')}${unusable}`;
+  const validKeys = keys.filter((key) => whyNoKey(key) === undefined);
+  const invalidCount = keys.length - validKeys.length;
+  const invalidSuffix =
+    invalidCount === 0
+      ? ''
+      : `; ${invalidCount} of the lines ${invalidCount === 1 ? 'is' : 'are'} not valid`;
+  if (validKeys.length === 0) return `writes no usable SSH key for ${user}${invalidSuffix}`;
+  const names = validKeys.slice(0, listedKeysMax).map(keyName);
+  if (validKeys.length > listedKeysMax) names.push(`${validKeys.length - listedKeysMax} more`);
+  const count = validKeys.length === 1 ? 'an SSH key' : `${validKeys.length} SSH keys`;
+  return `authorizes ${count} for ${user}: ${names.join(', ')}${invalidSuffix}`;
 }
 
 /** Formats the mode in octal, such as "0644". The owner defaults to "root". */

@@ -1,15 +1,15 @@
 // Determines from a file's path which unit it belongs to. (systemd.unit(5), systemd.network(5))
 
-export type UnitPlace = {
+export type UnitPath = {
   readonly unit: string;
   /** The name of the drop-in. Undefined for the unit file itself. */
   readonly dropIn: string | undefined;
 };
 
-const pattern =
+const unitPathPattern =
   /^\/(?:etc|run)\/systemd\/(?:system|network)\/([^/]+?\.[a-z]+)(?:\.d\/([^/]+\.conf))?$/;
 
-export function unitPlace(path: string): UnitPlace | undefined {
-  const [, unit, dropIn] = pattern.exec(path) ?? [];
+export function unitPlace(path: string): UnitPath | undefined {
+  const [, unit, dropIn] = unitPathPattern.exec(path) ?? [];
   return unit === undefined ? undefined : { unit, dropIn };
 }

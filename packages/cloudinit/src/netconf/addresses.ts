@@ -8,27 +8,27 @@ export type Cidr = { readonly address: string; readonly network: string };
 export function parseAddress(text: string): string | undefined {
   if (isIPv4(text)) return text;
   if (!isIPv6(text) || text.includes('%')) return undefined;
-  const short = new URL(`http://[${text}]`).hostname.slice(1, -1);
-  const mapped = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/.exec(short);
-  if (mapped === null) return short;
+  const canonical = new URL(`http://[${text}]`).hostname.slice(1, -1);
+  const mapped = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/.exec(canonical);
+  if (mapped === null) return canonical;
   return fromBits(
     mapped
       .slice(1)
-      .map((group) => bits(parseInt(group, 16), 16))
+      .map((group) => toBinary(parseInt(group, 16), 16))
       .join(''),
   );
 }
 
 export function parseCidr(text: string): Cidr | undefined {
-  const [, before = '', digits = ''] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
-  const address = parseAddress(before);
+  const [, addressText = '', digits = ''] = /^([^/]*)\/(\d{1,3})$/.exec(text) ?? [];
+  const address = parseAddress(addressText);
   // Reject IPv4-mapped IPv6 addresses, whose prefix length counts IPv6 bits.
-  if (address === undefined || isIPv4(address) !== isIPv4(before)) return undefined;
-  const all = toBits(address);
-  const length = Number(digits);
-  if (length > all.length) return undefined;
-  const network = fromBits(all.slice(0, length).padEnd(all.length, '0'));
-  return { address: `${address}/${length}`, network: `${network}/${length}` };
+  if (address === undefined || isIPv4(address) !== isIPv4(addressText)) return undefined;
+  const bitString = toBits(address);
+  const prefixLength = Number(digits);
+  if (prefixLength > bitString.length) return undefined;
+  const network = fromBits(bitString.slice(0, prefixLength).padEnd(bitString.length, '0'));
+  return { address: `${address}/${prefixLength}`, network: `${network}/${prefixLength}` };
 }
 
 /**
@@ -38,9 +38,9 @@ export function parseCidr(text: string): Cidr | undefined {
 export function maskLength(mask: string, address: string): number | undefined {
   const parsed = parseAddress(mask);
   if (parsed === undefined || isIPv4(parsed) !== isIPv4(address)) return undefined;
-  const all = toBits(parsed);
-  if (!/^1*0*$/.test(all)) return undefined;
-  return all.includes('0') ? all.indexOf('0') : all.length;
+  const bitString = toBits(parsed);
+  if (!/^1*0*$/.test(bitString)) return undefined;
+  return bitString.includes('0') ? bitString.indexOf('0') : bitString.length;
 }
 
 /** Returns the MAC address in lowercase with colons, or undefined if it is invalid. */
@@ -63,22 +63,22 @@ function toBits(address: string): string {
   if (isIPv4(address))
     return address
       .split('.')
-      .map((byte) => bits(Number(byte), 8))
+      .map((byte) => toBinary(Number(byte), 8))
       .join('');
   const [head = [], tail = []] = address
     .split('::')
     .map((half) => half.split(':').filter((group) => group !== ''));
   const zeros = Array<string>(8 - head.length - tail.length).fill('0');
-  return [...head, ...zeros, ...tail].map((group) => bits(parseInt(group, 16), 16)).join('');
+  return [...head, ...zeros, ...tail].map((group) => toBinary(parseInt(group, 16), 16)).join('');
 }
 
-function fromBits(all: string): string {
-  if (all.length === 32)
-    return (all.match(/.{8}/g) ?? []).map((byte) => parseInt(byte, 2)).join('.');
-  const groups = (all.match(/.{16}/g) ?? []).map((group) => parseInt(group, 2).toString(16));
+function fromBits(bitString: string): string {
+  if (bitString.length === 32)
+    return (bitString.match(/.{8}/g) ?? []).map((byte) => parseInt(byte, 2)).join('.');
+  const groups = (bitString.match(/.{16}/g) ?? []).map((group) => parseInt(group, 2).toString(16));
   return parseAddress(groups.join(':')) ?? '';
 }
 
-function bits(value: number, length: number): string {
-  return value.toString(2).padStart(length, '0');
+function toBinary(value: number, width: number): string {
+  return value.toString(2).padStart(width, '0');
 }

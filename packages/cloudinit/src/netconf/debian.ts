@@ -6,7 +6,7 @@ import type { Device, NetworkFiles, Route, Settings } from './interfaces.js';
 import { stackInterfaces } from './stack.js';
 import type { Layer } from './stack.js';
 
-type Options = {
+type StanzaOptions = {
   readonly words: ReadonlyMap<string, readonly string[]>;
   /** Commands to run once the interface is up. */
   readonly commands: readonly string[];
@@ -15,14 +15,14 @@ type Options = {
 export function convertDebian(network: unknown): NetworkFiles {
   if (typeof network !== 'string') throw failed('the network configuration is not a string');
   const problems: string[] = [];
-  const layers = splitStanzas(network).flatMap(([start = '', ...lines]) => {
-    const [kind = '', ...words] = start.split(/\s+/);
-    if (words.length === 0) throw failed(`malformed stanza start ${JSON.stringify(start)}`);
+  const layers = splitStanzas(network).flatMap(([header = '', ...lines]) => {
+    const [kind = '', ...args] = header.split(/\s+/);
+    if (args.length === 0) throw failed(`malformed stanza start ${JSON.stringify(header)}`);
     if (kind === 'auto') return [];
     if (kind !== 'iface') throw failed(`unknown stanza ${JSON.stringify(kind)}`);
-    const [name = '', , method = ''] = words;
-    if (words.length !== 3) throw failed('incorrect number of attributes');
-    const layer = layerOf(name, method, optionsOf(lines), problems);
+    const [name = '', , method = ''] = args;
+    if (args.length !== 3) throw failed('incorrect number of attributes');
+    const layer = parseLayer(name, method, parseOptions(lines), problems);
     return method === 'loopback' && layer.device === undefined ? [] : [layer];
   });
   return networkFiles(stackInterfaces(layers), problems);
@@ -31,8 +31,8 @@ export function convertDebian(network: unknown): NetworkFiles {
 /** Splits the text into stanzas. Each is a list of lines, starting with its header. */
 function splitStanzas(text: string): string[][] {
   const stanzas: string[][] = [];
-  for (const raw of text.replace(/\\\r?\n/g, '').split('\n')) {
-    const line = raw.trim();
+  for (const rawLine of text.replace(/\\\r?\n/g, '').split('\n')) {
+    const line = rawLine.trim();
     if (line === '' || line.startsWith('#')) continue;
     if (/^(?:(?:auto|iface|mapping)(?:\s|$)|allow-)/.test(line)) stanzas.push([line]);
     else if (stanzas.length === 0) throw failed(`missing stanza start ${JSON.stringify(line)}`);
@@ -41,99 +41,112 @@ function splitStanzas(text: string): string[][] {
   return stanzas;
 }
 
-function optionsOf(lines: readonly string[]): Options {
-  const split = lines.map((line) => line.split(/\s+/));
+function parseOptions(lines: readonly string[]): StanzaOptions {
+  const tokenizedLines = lines.map((line) => line.split(/\s+/));
   return {
-    words: new Map(split.map(([name = '', ...words]) => [name, words])),
-    commands: split.filter(([name]) => name === 'post-up').map((words) => words.slice(1).join(' ')),
+    words: new Map(tokenizedLines.map(([name = '', ...args]) => [name, args])),
+    commands: tokenizedLines
+      .filter(([name]) => name === 'post-up')
+      .map((args) => args.slice(1).join(' ')),
   };
 }
 
-function layerOf(name: string, method: string, options: Options, problems: string[]): Layer {
-  const settings = settingsOf(name, method, options, problems);
+function parseLayer(
+  name: string,
+  method: string,
+  options: StanzaOptions,
+  problems: string[],
+): Layer {
+  const settings = parseSettings(name, method, options, problems);
   // `hwaddress` is validated on static and DHCP interfaces, but only applied to VLANs.
-  const mac = settings.kind === 'none' ? undefined : macOf(name, options);
-  const { words } = options;
-  const raw = words.get('vlan_raw_device');
-  if (raw !== undefined || name.includes('.')) {
-    const device: Device = { kind: 'vlan', id: vlanId(name), mac };
-    if (raw?.length === 1) return { name, settings, device, below: raw };
+  const mac = settings.kind === 'none' ? undefined : parseHwaddress(name, options);
+  const { words: argsByName } = options;
+  const rawDevice = argsByName.get('vlan_raw_device');
+  if (rawDevice !== undefined || name.includes('.')) {
+    const device: Device = { kind: 'vlan', id: parseVlanId(name), mac };
+    if (rawDevice?.length === 1) return { name, settings, device, below: rawDevice };
     problems.push(`VLAN ${name} has no parent interface: specify one with vlan_raw_device`);
     return { name, settings, device, below: [] };
   }
-  const below = words.get('bond-slaves');
-  if (below === undefined) return { name, settings, below: [] };
+  const lowerDevices = argsByName.get('bond-slaves');
+  if (lowerDevices === undefined) return { name, settings, below: [] };
   const bondOptions = ['mode', 'miimon', 'lacp-rate'].flatMap((option) => {
-    const [value] = words.get(`bond-${option}`) ?? [];
+    const [value] = argsByName.get(`bond-${option}`) ?? [];
     return value === undefined ? [] : [[option, value] as const];
   });
   const device: Device = { kind: 'bond', options: Object.fromEntries(bondOptions) };
-  return { name, settings, device, below };
+  return { name, settings, device, below: lowerDevices };
 }
 
-function settingsOf(name: string, method: string, options: Options, problems: string[]): Settings {
-  if (method === 'static') return staticSettings(name, options, problems);
+function parseSettings(
+  name: string,
+  method: string,
+  options: StanzaOptions,
+  problems: string[],
+): Settings {
+  if (method === 'static') return parseStaticSettings(name, options, problems);
   if (method === 'dhcp') return { kind: 'dhcp' };
   if (method === 'manual' || method === 'loopback') return { kind: 'none' };
   throw failed(`invalid config method ${JSON.stringify(method)}`);
 }
 
-function staticSettings(name: string, options: Options, problems: string[]): Settings {
-  const leftOut = (what: string): void => {
-    problems.push(`interface ${name}: "${what}" is not supported and is ignored`);
+function parseStaticSettings(name: string, options: StanzaOptions, problems: string[]): Settings {
+  const reportIgnored = (directive: string): void => {
+    problems.push(`interface ${name}: "${directive}" is not supported and is ignored`);
   };
-  const one = (option: string): string => {
-    const words = options.words.get(option) ?? [];
-    return words.length === 1 ? (words[0] ?? '') : '';
+  const getSingleArg = (option: string): string => {
+    const args = options.words.get(option) ?? [];
+    return args.length === 1 ? (args[0] ?? '') : '';
   };
-  const address = parseAddress(one('address'));
-  const length = address === undefined ? undefined : maskLength(one('netmask'), address);
-  if (address === undefined || length === undefined) {
+  const address = parseAddress(getSingleArg('address'));
+  const prefixLength =
+    address === undefined ? undefined : maskLength(getSingleArg('netmask'), address);
+  if (address === undefined || prefixLength === undefined) {
     throw failed(`malformed static network config for ${JSON.stringify(name)}`);
   }
   const routes: Route[] = [];
-  const via = options.words.get('gateway');
-  const gateway = parseAddress(one('gateway'));
+  const gatewayArgs = options.words.get('gateway');
+  const gateway = parseAddress(getSingleArg('gateway'));
   if (gateway !== undefined) routes.push({ destination: defaultIpv4, gateway });
-  else if (via !== undefined) leftOut(['gateway', ...via].join(' '));
+  else if (gatewayArgs !== undefined) reportIgnored(['gateway', ...gatewayArgs].join(' '));
   for (const command of options.commands.filter((text) => text.startsWith('route add'))) {
-    const route = routeOf(command);
+    const route = parseRouteCommand(command);
     if (route !== undefined) routes.push(route);
-    else leftOut(`post-up ${command}`);
+    else reportIgnored(`post-up ${command}`);
   }
   const nameservers = (options.words.get('dns-nameservers') ?? []).flatMap((server) => {
-    const found = parseAddress(server);
-    if (found === undefined) leftOut(`dns-nameservers ${server}`);
-    return found ?? [];
+    const serverAddress = parseAddress(server);
+    if (serverAddress === undefined) reportIgnored(`dns-nameservers ${server}`);
+    return serverAddress ?? [];
   });
-  return { kind: 'static', nameservers, addresses: [`${address}/${length}`], routes };
+  return { kind: 'static', nameservers, addresses: [`${address}/${prefixLength}`], routes };
 }
 
 /** Parses "route add -net NETWORK[/LENGTH] [netmask MASK] gw GATEWAY". */
-function routeOf(command: string): Route | undefined {
-  const words = command.split(' ');
-  const after = (word: string): string =>
-    words.includes(word) ? (words[words.lastIndexOf(word) + 1] ?? '') : '';
-  const gateway = parseAddress(after('gw'));
-  const cidr = parseCidr(after('-net'));
+function parseRouteCommand(command: string): Route | undefined {
+  const args = command.split(' ');
+  const argAfter = (keyword: string): string =>
+    args.includes(keyword) ? (args[args.lastIndexOf(keyword) + 1] ?? '') : '';
+  const gateway = parseAddress(argAfter('gw'));
+  const cidr = parseCidr(argAfter('-net'));
   if (gateway === undefined) return undefined;
   if (cidr !== undefined) return { destination: cidr.network, gateway };
-  const network = parseAddress(after('-net'));
-  const length = network === undefined ? undefined : maskLength(after('netmask'), network);
-  if (length === undefined) return undefined;
-  return { destination: `${network}/${length}`, gateway };
+  const network = parseAddress(argAfter('-net'));
+  const prefixLength = network === undefined ? undefined : maskLength(argAfter('netmask'), network);
+  if (prefixLength === undefined) return undefined;
+  return { destination: `${network}/${prefixLength}`, gateway };
 }
 
-function macOf(name: string, { words }: Options): string | undefined {
-  const [kind, text, ...others] = words.get('hwaddress') ?? [];
-  if (kind !== 'ether' || text === undefined || others.length > 0) return undefined;
+function parseHwaddress(name: string, { words: argsByName }: StanzaOptions): string | undefined {
+  const [kind, text, ...extraArgs] = argsByName.get('hwaddress') ?? [];
+  if (kind !== 'ether' || text === undefined || extraArgs.length > 0) return undefined;
   const mac = parseMac(text);
   if (mac === undefined) throw failed(`malformed hwaddress option for ${JSON.stringify(name)}`);
   return mac;
 }
 
 /** Returns 7 for both eth0.7 and vlan7. */
-function vlanId(name: string): number {
+function parseVlanId(name: string): number {
   const digits = (name.includes('.') ? /\.(\d+)$/ : /^vlan(\d+)$/).exec(name)?.[1];
   if (digits === undefined || Number(digits) > 4094) {
     throw failed(`malformed vlan name ${JSON.stringify(name)}`);

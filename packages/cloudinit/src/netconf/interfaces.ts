@@ -62,30 +62,33 @@ export function networkFiles(
   // The bonding module takes only one set of options. Like the original, use those of the first bond.
   if (bond?.kind === 'bond') modules.push({ name: 'bonding', options: optionLines(bond.options) });
   return {
-    files: interfaces.flatMap(filesOf),
+    files: interfaces.flatMap(renderInterfaceFiles),
     interfaces: interfaces.map(({ name }) => name).filter((name) => name !== ''),
     modules,
     problems,
   };
 }
 
-function filesOf(one: Interface): NetworkFile[] {
-  const shown = one.name === '' ? (one.mac ?? '') : one.name;
-  if (shown.includes('/')) throw failed(`invalid interface name ${JSON.stringify(shown)}`);
-  const name = `${one.depth.toString(16).padStart(2, '0')}-${shown}`;
-  const files = [{ name: `${name}.network`, content: text(networkSections(one)) }];
-  if (one.device === undefined) return files;
-  return [{ name: `${name}.netdev`, content: text(deviceSections(one, one.device)) }, ...files];
+function renderInterfaceFiles(iface: Interface): NetworkFile[] {
+  const label = iface.name === '' ? (iface.mac ?? '') : iface.name;
+  if (label.includes('/')) throw failed(`invalid interface name ${JSON.stringify(label)}`);
+  const name = `${iface.depth.toString(16).padStart(2, '0')}-${label}`;
+  const files = [{ name: `${name}.network`, content: renderSections(networkSections(iface)) }];
+  if (iface.device === undefined) return files;
+  return [
+    { name: `${name}.netdev`, content: renderSections(deviceSections(iface, iface.device)) },
+    ...files,
+  ];
 }
 
 type Section = readonly [name: string, lines: readonly string[]];
 
-function networkSections({ name, mac, above, settings }: Interface): Section[] {
+function networkSections({ name, mac, above: upperDevices, settings }: Interface): Section[] {
   const match = [
     ...(name === '' ? [] : [`Name=${name}`]),
     ...(mac === undefined ? [] : [`MACAddress=${mac}`]),
   ];
-  const network = above.map((other) => `${other.kind}=${other.name}`);
+  const network = upperDevices.map((upper) => `${upper.kind}=${upper.name}`);
   if (settings.kind === 'dhcp') network.push('DHCP=true');
   if (settings.kind !== 'static')
     return [
@@ -100,16 +103,16 @@ function networkSections({ name, mac, above, settings }: Interface): Section[] {
     ['Network', network],
     ...addresses.map((address): Section => ['Address', [`Address=${address}`]]),
     ...routes.map(({ destination, gateway }): Section => {
-      const via = gateway === undefined ? [] : [`Gateway=${gateway}`];
-      return ['Route', [`Destination=${destination}`, ...via]];
+      const gatewayLines = gateway === undefined ? [] : [`Gateway=${gateway}`];
+      return ['Route', [`Destination=${destination}`, ...gatewayLines]];
     }),
   ];
 }
 
 function deviceSections({ name, mac }: Interface, device: Device): Section[] {
-  const own = device.kind === 'vlan' ? device.mac : mac;
+  const deviceMac = device.kind === 'vlan' ? device.mac : mac;
   const lines = [`Kind=${device.kind}`, `Name=${name}`];
-  if (own !== undefined) lines.push(`MACAddress=${own}`);
+  if (deviceMac !== undefined) lines.push(`MACAddress=${deviceMac}`);
   const options: Section =
     device.kind === 'vlan' ? ['VLAN', [`Id=${device.id}`]] : ['Bond', optionLines(device.options)];
   return [['NetDev', lines], options];
@@ -121,10 +124,13 @@ function optionLines(options: Readonly<Record<string, string>>): string[] {
     .sort();
 }
 
-function text(sections: readonly Section[]): string {
-  const wrong = sections.flatMap(([, lines]) => lines).find((line) => /[\0-\x1f\x7f]/.test(line));
+function renderSections(sections: readonly Section[]): string {
+  const invalidLine = sections
+    .flatMap(([, lines]) => lines)
+    .find((line) => /[\0-\x1f\x7f]/.test(line));
   // A newline in a value would inject another setting.
-  if (wrong !== undefined) throw failed(`invalid characters in ${JSON.stringify(wrong)}`);
+  if (invalidLine !== undefined)
+    throw failed(`invalid characters in ${JSON.stringify(invalidLine)}`);
   return sections
     .map(([name, lines]) => [`[${name}]`, ...lines].map((line) => `${line}\n`).join(''))
     .join('\n');

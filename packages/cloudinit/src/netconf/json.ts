@@ -6,67 +6,71 @@ import { failed } from './interfaces.js';
 export type Place = { readonly path: string; readonly value: Readonly<Record<string, unknown>> };
 
 export function documentOf(value: unknown): Place {
-  return placeOf(value, '');
+  return toJsonObject(value, '');
 }
 
-export function mappingAt(place: Place, key: string): Place {
-  return placeOf(place.value[key], pathOf(place, key));
+export function mappingAt(parent: Place, key: string): Place {
+  return toJsonObject(parent.value[key], childPath(parent, key));
 }
 
-export function optionalAt(place: Place, key: string): Place | undefined {
-  return (place.value[key] ?? undefined) === undefined ? undefined : mappingAt(place, key);
+export function optionalAt(parent: Place, key: string): Place | undefined {
+  return (parent.value[key] ?? undefined) === undefined ? undefined : mappingAt(parent, key);
 }
 
-export function textAt(place: Place, key: string): string {
-  return asText(place.value[key], pathOf(place, key));
+export function textAt(parent: Place, key: string): string {
+  return expectString(parent.value[key], childPath(parent, key));
 }
 
-export function numberAt(place: Place, key: string): number {
-  const value = place.value[key] ?? 0;
+export function numberAt(parent: Place, key: string): number {
+  const value = parent.value[key] ?? 0;
   if (typeof value === 'number' && Number.isInteger(value)) return value;
-  throw unfit(pathOf(place, key), 'a whole number');
+  throw typeError(childPath(parent, key), 'a whole number');
 }
 
-export function booleanAt(place: Place, key: string): boolean {
-  const value = place.value[key] ?? false;
+export function booleanAt(parent: Place, key: string): boolean {
+  const value = parent.value[key] ?? false;
   if (typeof value === 'boolean') return value;
-  throw unfit(pathOf(place, key), 'true or false');
+  throw typeError(childPath(parent, key), 'true or false');
 }
 
-export function textsAt(place: Place, key: string): string[] {
-  return listAt(place, key).map((value, i) => asText(value, `${pathOf(place, key)}[${i}]`));
+export function textsAt(parent: Place, key: string): string[] {
+  return getArray(parent, key).map((value, i) =>
+    expectString(value, `${childPath(parent, key)}[${i}]`),
+  );
 }
 
-export function mappingsAt(place: Place, key: string): Place[] {
-  return listAt(place, key).map((value, i) => placeOf(value, `${pathOf(place, key)}[${i}]`));
+export function mappingsAt(parent: Place, key: string): Place[] {
+  return getArray(parent, key).map((value, i) =>
+    toJsonObject(value, `${childPath(parent, key)}[${i}]`),
+  );
 }
 
-function listAt(place: Place, key: string): readonly unknown[] {
-  const value = place.value[key] ?? [];
+function getArray(parent: Place, key: string): readonly unknown[] {
+  const value = parent.value[key] ?? [];
   if (Array.isArray(value)) return value;
-  throw unfit(pathOf(place, key), 'a list');
+  throw typeError(childPath(parent, key), 'a list');
 }
 
-function placeOf(value: unknown, path: string): Place {
-  const known = value ?? {};
-  if (!isMapping(known)) throw unfit(path, 'an object');
-  return { path, value: known };
+function toJsonObject(value: unknown, path: string): Place {
+  const valueOrDefault = value ?? {};
+  if (!isRecord(valueOrDefault)) throw typeError(path, 'an object');
+  return { path, value: valueOrDefault };
 }
 
-function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function asText(value: unknown, path: string): string {
-  const known = value ?? '';
-  if (typeof known === 'string') return known;
-  throw unfit(path, 'a string');
+function expectString(value: unknown, path: string): string {
+  const valueOrDefault = value ?? '';
+  if (typeof valueOrDefault === 'string') return valueOrDefault;
+  throw typeError(path, 'a string');
 }
 
-function pathOf(place: Place, key: string): string {
-  return place.path === '' ? key : `${place.path}.${key}`;
+function childPath(parent: Place, key: string): string {
+  return parent.path === '' ? key : `${parent.path}.${key}`;
 }
 
-function unfit(path: string, wanted: string): Error {
-  return failed(`${path === '' ? 'the network configuration' : path} is not ${wanted}`);
+function typeError(path: string, expectedType: string): Error {
+  return failed(`${path === '' ? 'the network configuration' : path} is not ${expectedType}`);
 }

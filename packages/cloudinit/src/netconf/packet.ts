@@ -5,7 +5,7 @@ import type { Interface, NetworkFiles, Route } from './interfaces.js';
 import { booleanAt, documentOf, mappingAt, mappingsAt, numberAt, textAt, textsAt } from './json.js';
 import type { Place } from './json.js';
 
-const bond = 'bond0';
+const bondName = 'bond0';
 const bondOptions = {
   DownDelaySec: '.2',
   LACPTransmitRate: 'fast',
@@ -18,28 +18,28 @@ const publicNameservers = ['8.8.8.8', '8.8.4.4'];
 export function convertPacket(document: unknown): NetworkFiles {
   const network = mappingAt(documentOf(document), 'network');
   const cards = mappingsAt(network, 'interfaces');
-  const [first] = cards;
-  if (first === undefined) throw failed('the metadata has no network.interfaces');
+  const [firstCard] = cards;
+  if (firstCard === undefined) throw failed('the metadata has no network.interfaces');
   const nameservers =
     (network.value['dns'] ?? undefined) === undefined
       ? publicNameservers
-      : textsAt(network, 'dns').map((server) => parsed(server));
+      : textsAt(network, 'dns').map((server) => requireAddress(server));
   const blocks = mappingsAt(network, 'addresses');
   return networkFiles([
     ...cards.map((card, depth): Interface => ({
       name: textAt(card, 'name'),
       settings: { kind: 'static', nameservers, addresses: [], routes: [] },
       depth,
-      above: [{ kind: 'Bond', name: bond }],
+      above: [{ kind: 'Bond', name: bondName }],
     })),
     {
-      name: bond,
-      mac: parseMac(textAt(first, 'mac')),
+      name: bondName,
+      mac: parseMac(textAt(firstCard, 'mac')),
       settings: {
         kind: 'static',
         nameservers,
-        addresses: blocks.map(addressOf),
-        routes: blocks.map(routeOf),
+        addresses: blocks.map(toCidr),
+        routes: blocks.map(toRoute),
       },
       depth: 0,
       above: [],
@@ -48,24 +48,25 @@ export function convertPacket(document: unknown): NetworkFiles {
   ]);
 }
 
-function addressOf(block: Place): string {
-  const address = parsed(textAt(block, 'address'));
+function toCidr(block: Place): string {
+  const address = requireAddress(textAt(block, 'address'));
   const mask = textAt(block, 'netmask');
-  const length = maskLength(mask, address);
-  if (length === undefined) throw failed(`invalid netmask ${JSON.stringify(mask)} of ${address}`);
-  return `${address}/${length}`;
+  const prefixLength = maskLength(mask, address);
+  if (prefixLength === undefined)
+    throw failed(`invalid netmask ${JSON.stringify(mask)} of ${address}`);
+  return `${address}/${prefixLength}`;
 }
 
-function routeOf(block: Place): Route {
-  const via = textAt(block, 'gateway');
-  const everywhere = numberAt(block, 'address_family') === 4 ? defaultIpv4 : defaultIpv6;
+function toRoute(block: Place): Route {
+  const gatewayText = textAt(block, 'gateway');
+  const defaultRoute = numberAt(block, 'address_family') === 4 ? defaultIpv4 : defaultIpv6;
   return {
-    destination: booleanAt(block, 'public') ? everywhere : '10.0.0.0/8',
-    gateway: via === '' ? undefined : parsed(via),
+    destination: booleanAt(block, 'public') ? defaultRoute : '10.0.0.0/8',
+    gateway: gatewayText === '' ? undefined : requireAddress(gatewayText),
   };
 }
 
-function parsed(text: string): string {
+function requireAddress(text: string): string {
   const address = parseAddress(text);
   if (address === undefined) throw failed(`invalid IP address: ${text}`);
   return address;

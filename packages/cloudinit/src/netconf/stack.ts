@@ -13,9 +13,9 @@ export type Layer = {
 const levelsMax = 50;
 
 /** Returns the interfaces sorted by name. If two layers have the same name, the later one wins. */
-export function stackInterfaces(given: readonly Layer[]): Interface[] {
+export function stackInterfaces(declaredLayers: readonly Layer[]): Interface[] {
   const layers = new Map<string, Layer>();
-  for (const layer of given) {
+  for (const layer of declaredLayers) {
     layers.set(layer.name, layer);
     for (const name of layer.below) {
       // Add a network card that has no stanza of its own.
@@ -23,25 +23,25 @@ export function stackInterfaces(given: readonly Layer[]): Interface[] {
     }
   }
   const sorted = [...layers.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
-  const above = new Map(sorted.map(({ name }) => [name, [] as Layer[]]));
+  const uppersByName = new Map(sorted.map(({ name }) => [name, [] as Layer[]]));
   for (const layer of sorted) {
     for (const name of layer.below) {
       // As in the original, nothing can be stacked on a VLAN.
-      if (layers.get(name)?.device?.kind !== 'vlan') above.get(name)?.push(layer);
+      if (layers.get(name)?.device?.kind !== 'vlan') uppersByName.get(name)?.push(layer);
     }
   }
   const depths = new Map<string, number>();
-  const depthOf = (name: string, level: number): number => {
-    const known = depths.get(name);
-    if (known !== undefined) return known;
+  const computeDepth = (name: string, level: number): number => {
+    const cachedDepth = depths.get(name);
+    if (cachedDepth !== undefined) return cachedDepth;
     // The limit also stops the recursion if there is a cycle.
     if (level > levelsMax) {
       throw failed(
         `interfaces are stacked too deeply or in a cycle, including ${JSON.stringify(name)}`,
       );
     }
-    const depth = (above.get(name) ?? []).reduce(
-      (most, other) => Math.max(most, depthOf(other.name, level + 1) + 1),
+    const depth = (uppersByName.get(name) ?? []).reduce(
+      (maxDepth, upper) => Math.max(maxDepth, computeDepth(upper.name, level + 1) + 1),
       0,
     );
     depths.set(name, depth);
@@ -50,10 +50,10 @@ export function stackInterfaces(given: readonly Layer[]): Interface[] {
   return sorted.map(({ name, settings, device }) => ({
     name,
     settings,
-    depth: depthOf(name, 0),
-    above: (above.get(name) ?? []).map((other) => ({
-      kind: other.device?.kind === 'vlan' ? 'VLAN' : 'Bond',
-      name: other.name,
+    depth: computeDepth(name, 0),
+    above: (uppersByName.get(name) ?? []).map((upper) => ({
+      kind: upper.device?.kind === 'vlan' ? 'VLAN' : 'Bond',
+      name: upper.name,
     })),
     ...(device && { device }),
   }));

@@ -6,68 +6,69 @@ import type { Interface, NetworkFiles, Route, Settings } from './interfaces.js';
 import { documentOf, textAt } from './json.js';
 
 /** Returns the value of a guestinfo key, or undefined if it is not set. */
-type Values = (key: string) => string | undefined;
+type KeyLookup = (key: string) => string | undefined;
 
 export function convertVmware(network: unknown): NetworkFiles {
   const keys = documentOf(network);
-  const valueOf: Values = (key) => (Object.hasOwn(keys.value, key) ? textAt(keys, key) : undefined);
-  const nameservers = upToGap((i) => valueOf(`dns.server.${i}`)).map((server) => {
+  const lookUp: KeyLookup = (key) =>
+    Object.hasOwn(keys.value, key) ? textAt(keys, key) : undefined;
+  const nameservers = collectUntilGap((i) => lookUp(`dns.server.${i}`)).map((server) => {
     const address = parseAddress(server);
-    if (address === undefined) throw invalid('nameserver', server);
+    if (address === undefined) throw invalidValueError('nameserver', server);
     return address;
   });
-  const domains = upToGap((i) => valueOf(`dns.domain.${i}`));
+  const domains = collectUntilGap((i) => lookUp(`dns.domain.${i}`));
   return networkFiles(
-    upToGap((i) =>
-      interfaceOf((key) => valueOf(`interface.${i}.${key}`), { nameservers, domains }),
+    collectUntilGap((i) =>
+      readInterface((key) => lookUp(`interface.${i}.${key}`), { nameservers, domains }),
     ),
   );
 }
 
-function interfaceOf(
-  valueOf: Values,
-  names: { readonly nameservers: readonly string[]; readonly domains: readonly string[] },
+function readInterface(
+  lookUp: KeyLookup,
+  dns: { readonly nameservers: readonly string[]; readonly domains: readonly string[] },
 ): Interface | undefined {
-  const dhcp = valueOf('dhcp') ?? 'no';
-  if (dhcp !== 'yes' && dhcp !== 'no') throw invalid('DHCP option', dhcp);
-  const addresses = upToGap((i) => valueOf(`ip.${i}.address`)).map((text) => {
+  const dhcp = lookUp('dhcp') ?? 'no';
+  if (dhcp !== 'yes' && dhcp !== 'no') throw invalidValueError('DHCP option', dhcp);
+  const addresses = collectUntilGap((i) => lookUp(`ip.${i}.address`)).map((text) => {
     const cidr = parseCidr(text);
-    if (cidr === undefined) throw invalid('address', text);
+    if (cidr === undefined) throw invalidValueError('address', text);
     return cidr.address;
   });
-  const routes = upToGap((i) => routeOf((key) => valueOf(`route.${i}.${key}`)));
-  const hardware = valueOf('mac');
-  const mac = hardware === undefined ? undefined : parseMac(hardware);
-  if (hardware !== undefined && mac === undefined) {
-    throw failed(`error while parsing MAC address: ${noMac(hardware)}`);
+  const routes = collectUntilGap((i) => readRoute((key) => lookUp(`route.${i}.${key}`)));
+  const macText = lookUp('mac');
+  const mac = macText === undefined ? undefined : parseMac(macText);
+  if (macText !== undefined && mac === undefined) {
+    throw failed(`error while parsing MAC address: ${noMac(macText)}`);
   }
   const isStatic = addresses.length > 0 || routes.length > 0;
   if (!isStatic && dhcp === 'no') return undefined;
   const settings: Settings = isStatic
-    ? { kind: 'static', ...names, addresses, routes }
+    ? { kind: 'static', ...dns, addresses, routes }
     : { kind: 'dhcp' };
-  return { name: valueOf('name') ?? '', mac, settings, depth: 0, above: [] };
+  return { name: lookUp('name') ?? '', mac, settings, depth: 0, above: [] };
 }
 
-function routeOf(valueOf: Values): Route | undefined {
-  const via = valueOf('gateway');
-  const to = valueOf('destination');
-  if (via === undefined && to === undefined) return undefined;
-  if (to === undefined) throw failed('missing destination key');
-  if (via === undefined) throw failed('missing gateway key');
-  const gateway = parseAddress(via);
-  if (gateway === undefined) throw invalid('gateway', via);
-  const destination = parseCidr(to);
-  if (destination === undefined) throw failed(`invalid CIDR address: ${to}`);
+function readRoute(lookUp: KeyLookup): Route | undefined {
+  const gatewayText = lookUp('gateway');
+  const destinationText = lookUp('destination');
+  if (gatewayText === undefined && destinationText === undefined) return undefined;
+  if (destinationText === undefined) throw failed('missing destination key');
+  if (gatewayText === undefined) throw failed('missing gateway key');
+  const gateway = parseAddress(gatewayText);
+  if (gateway === undefined) throw invalidValueError('gateway', gatewayText);
+  const destination = parseCidr(destinationText);
+  if (destination === undefined) throw failed(`invalid CIDR address: ${destinationText}`);
   return { destination: destination.network, gateway };
 }
 
-function upToGap<T>(take: (index: number) => T | undefined): T[] {
-  const found: T[] = [];
-  for (let next = take(0); next !== undefined; next = take(found.length)) found.push(next);
-  return found;
+function collectUntilGap<T>(getItem: (index: number) => T | undefined): T[] {
+  const items: T[] = [];
+  for (let next = getItem(0); next !== undefined; next = getItem(items.length)) items.push(next);
+  return items;
 }
 
-function invalid(what: string, text: string): Error {
-  return failed(`invalid ${what}: ${JSON.stringify(text)}`);
+function invalidValueError(label: string, text: string): Error {
+  return failed(`invalid ${label}: ${JSON.stringify(text)}`);
 }

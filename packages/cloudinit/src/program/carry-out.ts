@@ -12,7 +12,7 @@ import type { Addresses } from '../read/substitute.js';
 import type { Surroundings } from '../sources/source.js';
 import type { Arguments } from './flags.js';
 
-export type Work = {
+export type ApplyJob = {
   readonly config: CloudConfig;
   readonly addresses: Addresses;
   readonly network: NetworkFiles | undefined;
@@ -22,16 +22,16 @@ export type Work = {
 
 /** Resolves to true if nothing failed. */
 export async function carryOut(
-  { config, addresses, network, script }: Work,
+  { config, addresses, network, script }: ApplyJob,
   { root, sshKeyName, workspace }: Arguments,
-  surroundings: Surroundings,
+  dependencies: Surroundings,
 ): Promise<boolean> {
-  const { log } = surroundings;
-  let isDone = true;
-  let doing = 'apply cloud-config';
+  const { log } = dependencies;
+  let succeeded = true;
+  let phase = 'apply cloud-config';
   const onFailure = (failure: unknown): void => {
-    log(`Failed to ${doing}: ${errorMessage(failure)}`);
-    isDone = false;
+    log(`Failed to ${phase}: ${errorMessage(failure)}`);
+    succeeded = false;
   };
   const onProblem = (problem: string): void => {
     log(`warning: ${problem}`);
@@ -40,15 +40,15 @@ export async function carryOut(
     const steps = planCloudConfig(config, addresses, { onFailure, network });
     const target =
       root === ''
-        ? machineTarget({ sshKeyName, root: surroundings.root, run: surroundings.run })
+        ? machineTarget({ sshKeyName, root: dependencies.root, run: dependencies.run })
         : rootTarget({ root, sshKeyName });
-    const fetchKeys = async (from: KeySource): Promise<readonly string[]> =>
-      (await import('../sources/ssh-keys.js')).fetchKeys(from, surroundings);
+    const fetchKeys = async (source: KeySource): Promise<readonly string[]> =>
+      (await import('../sources/ssh-keys.js')).fetchKeys(source, dependencies);
     await applyPlan(steps, target, { onLine: log, onProblem, onFailure, fetchKeys });
-    doing = 'run script';
+    phase = 'run script';
     if (script !== undefined) await runScript(script, workspace, target, log);
   } catch (error) {
     onFailure(error);
   }
-  return isDone;
+  return succeeded;
 }

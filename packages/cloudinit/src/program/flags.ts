@@ -52,7 +52,7 @@ const booleanFlags = (
   'version ignore-failure validate from-metadata-service from-cloudsigma-metadata ' +
   'from-proc-cmdline from-vmware-guestinfo'
 ).split(' ');
-const textFlags = [
+const stringFlags = [
   ...sourceFlags.filter((name) => !booleanFlags.includes(name)),
   'oem',
   'convert-netconf',
@@ -63,21 +63,24 @@ const textFlags = [
   'rules',
   'fetch-attempts',
 ];
-const noSource =
+const noSourceMessage =
   'Provide at least one of --from-file, --from-configdrive, --from-ec2-metadata, ' +
   '--from-cloudsigma-metadata, --from-packet-metadata, --from-digitalocean-metadata, ' +
   '--from-vmware-guestinfo, --from-waagent, --from-url or --from-proc-cmdline';
 
 /** The address of the metadata service on most clouds. */
-const linkLocalRoot = 'http://169.254.169.254/';
+const linkLocalMetadataUrl = 'http://169.254.169.254/';
 
 /** The flags that each -oem value implies. */
 const presets: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map([
   [
     'digitalocean',
-    { 'from-digitalocean-metadata': linkLocalRoot, 'convert-netconf': 'digitalocean' },
+    { 'from-digitalocean-metadata': linkLocalMetadataUrl, 'convert-netconf': 'digitalocean' },
   ],
-  ['ec2-compat', { 'from-ec2-metadata': linkLocalRoot, 'from-configdrive': '/media/configdrive' }],
+  [
+    'ec2-compat',
+    { 'from-ec2-metadata': linkLocalMetadataUrl, 'from-configdrive': '/media/configdrive' },
+  ],
   ['gce', { 'from-gce-metadata': 'http://metadata.google.internal/' }],
   ['rackspace-onmetal', { 'from-configdrive': '/media/configdrive', 'convert-netconf': 'debian' }],
   ['azure', { 'from-waagent': '/var/lib/waagent' }],
@@ -112,10 +115,10 @@ With several sources, the first that can be read is used.
 `;
 
 type Exit = Extract<CommandLine, { readonly kind: 'exit' }>;
-type Values = ReadonlyMap<string, string>;
+type FlagValues = ReadonlyMap<string, string>;
 
 /** Thrown to stop parsing at the first invalid argument. */
-class Ending extends Error {
+class UsageError extends Error {
   readonly exit: Exit;
 
   constructor(stream: Exit['stream'], text: string) {
@@ -125,21 +128,21 @@ class Ending extends Error {
 }
 
 /** Parses the arguments after the program name. The checks run in the same order as in the original. */
-export function readCommandLine(words: readonly string[]): CommandLine {
+export function readCommandLine(args: readonly string[]): CommandLine {
   try {
-    const values = readValues(words);
+    const values = readFlagValues(args);
     if (values === 'help') return { kind: 'exit', code: 0, stream: 'stderr', text: helpText };
-    if (isOn(values, 'version')) {
+    if (isFlagSet(values, 'version')) {
       return { kind: 'exit', code: 0, stream: 'stdout', text: `coreos-cloudinit ${version}\n` };
     }
     return { kind: 'run', arguments: readArguments(values) };
   } catch (error) {
-    if (error instanceof Ending) return error.exit;
+    if (error instanceof UsageError) return error.exit;
     throw error;
   }
 }
 
-function readArguments(values: Values): Arguments {
+function readArguments(values: FlagValues): Arguments {
   const converter = readConverter(values.get('convert-netconf') ?? '');
   const sources = readSources(values);
   const report = readReport(values.get('report') ?? '');
@@ -153,40 +156,40 @@ function readArguments(values: Values): Arguments {
     rules: readRules(values.get('rules') ?? ''),
     sshKeyName: values.get('ssh-key-name') ?? 'coreos-cloudinit',
     workspace: values.get('workspace') ?? '/var/lib/coreos-cloudinit',
-    validate: isOn(values, 'validate'),
-    ignoreFailure: isOn(values, 'ignore-failure'),
+    validate: isFlagSet(values, 'validate'),
+    ignoreFailure: isFlagSet(values, 'ignore-failure'),
   };
 }
 
 /** Returns the flag values merged with the -oem preset, which overrides the user's flags. */
-function readValues(words: readonly string[]): Values | 'help' {
-  const known = new Map<string, { readonly boolean: boolean }>([
-    ...textFlags.map((name) => [name, { boolean: false }] as const),
+function readFlagValues(args: readonly string[]): FlagValues | 'help' {
+  const flagSpecs = new Map<string, { readonly boolean: boolean }>([
+    ...stringFlags.map((name) => [name, { boolean: false }] as const),
     ...booleanFlags.map((name) => [name, { boolean: true }] as const),
   ]);
-  const parsed = parseGoFlags(words, known);
+  const parsed = parseGoFlags(args, flagSpecs);
   if (!parsed.ok) {
     if (parsed.problem.kind === 'help') return 'help';
-    throw new Ending('stderr', `${goFlagsMessage(parsed.problem)}\n${helpText}`);
+    throw new UsageError('stderr', `${goFlagsMessage(parsed.problem)}\n${helpText}`);
   }
   const { values } = parsed.flags;
   for (const name of booleanFlags) {
     const value = values.get(name);
     if (value === undefined || parseGoBoolean(value) !== undefined) continue;
     const problem = `invalid boolean value ${JSON.stringify(value)} for -${name}: parse error`;
-    throw new Ending('stderr', `${problem}\n${helpText}`);
+    throw new UsageError('stderr', `${problem}\n${helpText}`);
   }
   const oem = values.get('oem') ?? '';
   const preset = presets.get(oem);
   if (oem !== '' && preset === undefined) {
-    const all = [...presets.keys()].map((name) => `"${name}"`).join(' ');
-    const problem = `Invalid option to -oem: "${oem}". Supported options: [${all}]`;
-    throw new Ending('stdout', `${problem}\n`);
+    const supportedOems = [...presets.keys()].map((name) => `"${name}"`).join(' ');
+    const problem = `Invalid option to -oem: "${oem}". Supported options: [${supportedOems}]`;
+    throw new UsageError('stdout', `${problem}\n`);
   }
   return new Map([...values, ...Object.entries(preset ?? {})]);
 }
 
-function isOn(values: Values, name: string): boolean {
+function isFlagSet(values: FlagValues, name: string): boolean {
   return parseGoBoolean(values.get(name) ?? 'false') === true;
 }
 
@@ -194,40 +197,40 @@ function readConverter(text: string): Converter | undefined {
   const converter = converters.find((name) => name === text);
   if (converter !== undefined || text === '') return converter;
   const problem = `Invalid option to -convert-netconf: '${text}'.`;
-  throw new Ending('stdout', `${problem} Supported options: '${converters.join(', ')}'\n`);
+  throw new UsageError('stdout', `${problem} Supported options: '${converters.join(', ')}'\n`);
 }
 
-function readSources(values: Values): readonly SourceChoice[] {
+function readSources(values: FlagValues): readonly SourceChoice[] {
   const sources: SourceChoice[] = sourceFlags.flatMap((flag) => {
     const value = values.get(flag) ?? '';
-    const isGiven = booleanFlags.includes(flag) ? isOn(values, flag) : value !== '';
-    return isGiven ? [{ flag, value }] : [];
+    const isSet = booleanFlags.includes(flag) ? isFlagSet(values, flag) : value !== '';
+    return isSet ? [{ flag, value }] : [];
   });
   // The old name for the EC2 source at its default address.
-  if (isOn(values, 'from-metadata-service')) {
-    sources.push({ flag: 'from-ec2-metadata', value: linkLocalRoot });
+  if (isFlagSet(values, 'from-metadata-service')) {
+    sources.push({ flag: 'from-ec2-metadata', value: linkLocalMetadataUrl });
   }
-  if (sources.length === 0) throw new Ending('stdout', `${noSource}\n`);
+  if (sources.length === 0) throw new UsageError('stdout', `${noSourceMessage}\n`);
   return sources;
 }
 
 function readReport(text: string): Arguments['report'] {
   if (text === '') return undefined;
   if (text === 'reference' || text === 'pretty') return text;
-  throw invalid('report', text, 'reference or pretty');
+  throw invalidFlagError('report', text, 'reference or pretty');
 }
 
 function readAttempts(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
-  throw invalid('fetch-attempts', text, 'use a number from 1 to 9999');
+  throw invalidFlagError('fetch-attempts', text, 'use a number from 1 to 9999');
 }
 
 function readRules(text: string): Release {
   if (text === '') return '1.9.3';
   if (isRelease(text)) return text;
-  throw invalid('rules', text, releases.join(' or '));
+  throw invalidFlagError('rules', text, releases.join(' or '));
 }
 
-function invalid(flag: string, text: string, hint: string): Ending {
-  return new Ending('stderr', `invalid value ${JSON.stringify(text)} for -${flag}: ${hint}\n`);
+function invalidFlagError(flag: string, text: string, hint: string): UsageError {
+  return new UsageError('stderr', `invalid value ${JSON.stringify(text)} for -${flag}: ${hint}\n`);
 }

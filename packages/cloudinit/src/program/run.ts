@@ -49,7 +49,7 @@ const tunedLinesMin = 1000;
 /** Longer input takes so long to check that V8's default settings are faster. */
 const tunedLengthMax = 256 * 1024;
 
-const thisMachine: Machine = {
+const localMachine: Machine = {
   root: '/',
   clock: systemClock,
   run: runProgram,
@@ -58,17 +58,17 @@ const thisMachine: Machine = {
 
 /** Runs one command line; resolves to the exit code. */
 export async function runCloudinit(
-  words: readonly string[],
+  args: readonly string[],
   io: Io,
-  machine: Machine = thisMachine,
+  machine: Machine = localMachine,
 ): Promise<number> {
-  const commandLine = readCommandLine(words);
+  const commandLine = readCommandLine(args);
   if (commandLine.kind === 'run') return run(commandLine.arguments, io, machine);
   io[commandLine.stream](commandLine.text);
   return commandLine.code;
 }
 
-type Given = {
+type LoadedUserData = {
   /** The name of the user-data in messages. */
   readonly place: string;
   /** Undefined if the user-data could not be read. The error has already been logged. */
@@ -78,37 +78,37 @@ type Given = {
 };
 
 async function run(options: Arguments, io: Io, machine: Machine): Promise<number> {
-  const log = logTo(io);
+  const log = createLog(io);
   const { environment } = io;
   const { fetchAttempts } = options;
-  const surroundings: Surroundings = { ...machine, environment, log, fetchAttempts };
-  const given = await readGiven(options.sources, surroundings);
-  if (given === undefined) return 1;
-  const { saved, source } = given;
-  const isRead = saved !== undefined;
-  const seen = reportFindings(given, options, io);
-  if (options.validate) return isRead && seen.findings.length === 0 ? 0 : 1;
+  const dependencies: Surroundings = { ...machine, environment, log, fetchAttempts };
+  const loaded = await loadUserData(options.sources, dependencies);
+  if (loaded === undefined) return 1;
+  const { saved: content, source } = loaded;
+  const isRead = content !== undefined;
+  const parsed = reportFindings(loaded, options, io);
+  if (options.validate) return isRead && parsed.findings.length === 0 ? 0 : 1;
   if (!isRead && source?.metadata === undefined) return options.ignoreFailure ? 0 : 1;
-  const fetched = await tried('fetching meta-data from datasource', log, async () => {
+  const fetched = await runOrLog('fetching meta-data from datasource', log, async () => {
     if (source !== undefined) log(`Fetching meta-data from datasource of type "${source.type}"`);
     return (await source?.metadata?.()) ?? noMetadata;
   });
   if (fetched === undefined) return 1;
   const metadata = fetched.value;
   const addresses = addressesFrom(metadata, environment);
-  const text = saved?.text ?? '';
-  const plain = withAddresses(text, addresses, log);
-  const data = plain === text ? seen : parseUserData(plain);
+  const text = content?.text ?? '';
+  const substitutedText = substituteAddresses(text, addresses, log);
+  const data = substitutedText === text ? parsed : parseUserData(substitutedText);
   if (data.kind === 'ignition') {
     io.stdout('Detected an Ignition config. Exiting...');
     return 0;
   }
-  if (data.kind === 'error') tellError(data, io);
+  if (data.kind === 'error') printParseError(data, io);
   // As in the original, the platform's metadata is applied even if the user-data is invalid.
-  const own = data.kind === 'cloud-config' ? data.config : emptyConfig();
+  const userConfig = data.kind === 'cloud-config' ? data.config : emptyConfig();
   if (source !== undefined) log('Merging cloud-config from meta-data and user-data');
-  const config = mergeMetadata(own, metadata, log);
-  const network = await tried(
+  const config = mergeMetadata(userConfig, metadata, log);
+  const network = await runOrLog(
     'to generate interfaces',
     log,
     () => options.converter && convertNetconf(options.converter, metadata.network),
@@ -122,47 +122,55 @@ async function run(options: Arguments, io: Io, machine: Machine): Promise<number
     );
     return 1;
   }
-  const script = data.kind === 'script' ? plain : undefined;
-  const work = { config, addresses, network: network.value, script };
-  const isDone = await carryOut(work, options, surroundings);
-  const isWhole = isRead && data.kind !== 'error';
-  return isDone && (isWhole || options.ignoreFailure) ? 0 : 1;
+  const script = data.kind === 'script' ? substitutedText : undefined;
+  const job = { config, addresses, network: network.value, script };
+  const succeeded = await carryOut(job, options, dependencies);
+  const isParsed = isRead && data.kind !== 'error';
+  return succeeded && (isParsed || options.ignoreFailure) ? 0 : 1;
 }
 
 /** Parses the user-data, prints its findings, and returns the parsed result. */
-function reportFindings({ saved, place }: Given, options: Arguments, io: Io): UserData {
-  const text = saved?.text ?? '';
+function reportFindings(
+  { saved: content, place: displayName }: LoadedUserData,
+  options: Arguments,
+  io: Io,
+): UserData {
+  const text = content?.text ?? '';
   if (text.length <= tunedLengthMax && textLines(text).length >= tunedLinesMin) {
     io.tuneForShortRun();
   }
   const isPretty = (options.report ?? (io.isTerminal ? 'pretty' : 'reference')) === 'pretty';
-  const notes = saved?.notes ?? [];
-  const seen = parseUserData(text, { rules: options.rules, notes, withHints: isPretty });
+  const notes = content?.notes ?? [];
+  const parsed = parseUserData(text, { rules: options.rules, notes, withHints: isPretty });
   const lines = isPretty
-    ? shownFindings(allFindings(seen)).map(({ finding, others }) =>
-        renderPretty(finding, text, place, others),
+    ? shownFindings(allFindings(parsed)).map(({ finding, others: otherLineNumbers }) =>
+        renderPretty(finding, text, displayName, otherLineNumbers),
       )
-    : referenceEntries(seen).map((entry) => escapeControls(renderEntry(entry)));
+    : referenceEntries(parsed).map((entry) => escapeControls(renderEntry(entry)));
   // Print with a single write, because there may be thousands of lines.
   if (lines.length > 0) io.stderr(`${lines.join('\n')}\n`);
-  return seen;
+  return parsed;
 }
 
 /** If `operation` throws, logs the error and returns undefined. */
-async function tried<T>(
-  what: string,
+async function runOrLog<T>(
+  action: string,
   log: (line: string) => void,
-  work: () => T | Promise<T>,
+  operation: () => T | Promise<T>,
 ): Promise<{ readonly value: T } | undefined> {
   try {
-    return { value: await work() };
+    return { value: await operation() };
   } catch (error) {
-    log(`Failed ${what}: ${errorMessage(error)}`);
+    log(`Failed ${action}: ${errorMessage(error)}`);
     return undefined;
   }
 }
 
-function withAddresses(text: string, addresses: Addresses, log: (line: string) => void): string {
+function substituteAddresses(
+  text: string,
+  addresses: Addresses,
+  log: (line: string) => void,
+): string {
   for (const name of unresolvedNames(text, addresses)) {
     const variable = `COREOS_${name.slice(1).toUpperCase()}`;
     log(`warning: ${name} has no value and is replaced with an empty string; set ${variable}`);
@@ -170,42 +178,42 @@ function withAddresses(text: string, addresses: Addresses, log: (line: string) =
   return substitute(text, addresses);
 }
 
-function tellError(
+function printParseError(
   { findings, isYaml }: Extract<UserData, { readonly kind: 'error' }>,
   { stdout }: Io,
 ): void {
   const message = findings[0]?.referenceMessage ?? '';
-  const known = isYaml ? `yaml: ${message}` : 'Unrecognized user-data format';
-  stdout(`Failed to parse user-data: ${escapeControls(known)}\nContinuing...\n`);
+  const reason = isYaml ? `yaml: ${message}` : 'Unrecognized user-data format';
+  stdout(`Failed to parse user-data: ${escapeControls(reason)}\nContinuing...\n`);
 }
 
 /** Returns undefined, after logging the reason, if no source is usable. */
-async function readGiven(
+async function loadUserData(
   sources: readonly SourceChoice[],
-  surroundings: Surroundings,
-): Promise<Given | undefined> {
-  const [first] = sources;
-  if (sources.length > 1 || first?.flag !== 'from-file') {
+  dependencies: Surroundings,
+): Promise<LoadedUserData | undefined> {
+  const [firstSource] = sources;
+  if (sources.length > 1 || firstSource?.flag !== 'from-file') {
     const { fetchUserData } = await import('../sources/fetch.js');
-    const fetched = await fetchUserData(sources, surroundings);
+    const fetched = await fetchUserData(sources, dependencies);
     return fetched === undefined ? undefined : { ...fetched, place: fetched.source.place };
   }
   // If the only source is a file, do not wait for it to appear: a missing file is an immediate error.
-  const place = first.value;
+  const displayName = firstSource.value;
   try {
-    const bytes = readLimitedSync(place, userDataBytesMax);
-    return { place, saved: readUserData(bytes), source: undefined };
+    const bytes = readLimitedSync(displayName, userDataBytesMax);
+    return { place: displayName, saved: readUserData(bytes), source: undefined };
   } catch (error) {
-    const known = [CloudinitError, TextEncodingError, TooLargeError].some(
-      (kind) => error instanceof kind,
+    const isKnownError = [CloudinitError, TextEncodingError, TooLargeError].some(
+      (errorClass) => error instanceof errorClass,
     );
-    surroundings.log(
-      `${known ? `${place}: ` : 'Failed fetching user-data: '}${errorMessage(error)}`,
+    dependencies.log(
+      `${isKnownError ? `${displayName}: ` : 'Failed fetching user-data: '}${errorMessage(error)}`,
     );
-    return { place, saved: undefined, source: undefined };
+    return { place: displayName, saved: undefined, source: undefined };
   }
 }
 
-function logTo({ stderr }: Io): (line: string) => void {
+function createLog({ stderr }: Io): (line: string) => void {
   return (line) => stderr(`${escapeControls(line)}\n`);
 }

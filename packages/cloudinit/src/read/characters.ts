@@ -1,7 +1,7 @@
 // Detects lookalike characters. Word processors, web pages and chat programs substitute them for
 // spaces, quotes, hyphens and colons, but YAML treats them as ordinary text.
 
-type Kind = {
+type CharacterClass = {
   readonly pattern: RegExp;
   readonly name: string;
   /** How to fix the character if it appears in place of YAML syntax. */
@@ -11,9 +11,9 @@ type Kind = {
 };
 
 /** YAML 1.1 treats these characters as line breaks, but editors do not display them as such. */
-const hiddenLineEnd = /[\u0085\u2028\u2029]/;
+const unicodeLineBreakPattern = /[\u0085\u2028\u2029]/;
 
-const kinds: readonly Kind[] = [
+const characterClasses: readonly CharacterClass[] = [
   { pattern: /\t/, name: 'a tab', cure: 'indent with spaces', isText: true },
   { pattern: /[\u00a0\u202f]/, name: 'a no-break space', cure: 'use a regular space' },
   {
@@ -21,7 +21,11 @@ const kinds: readonly Kind[] = [
     name: 'a special space',
     cure: 'use a regular space',
   },
-  { pattern: hiddenLineEnd, name: 'a special line break', cure: 'use a regular line break' },
+  {
+    pattern: unicodeLineBreakPattern,
+    name: 'a special line break',
+    cure: 'use a regular line break',
+  },
   { pattern: /[\u00ad\u180e\ufeff]|\p{Cf}/u, name: 'an invisible character', cure: 'delete it' },
   {
     pattern: /[\u2018-\u201f\u00ab\u00bb\u2039\u203a]/,
@@ -33,57 +37,62 @@ const kinds: readonly Kind[] = [
   { pattern: /\p{Cc}/u, name: 'a control character', cure: 'delete it' },
 ];
 
-const joined = (some: readonly Kind[]): RegExp =>
-  new RegExp(some.map(({ pattern }) => pattern.source).join('|'), 'u');
-const anyKind = joined(kinds);
-const neverText = joined(kinds.filter(({ isText }) => isText !== true));
+const combinePatterns = (classes: readonly CharacterClass[]): RegExp =>
+  new RegExp(classes.map(({ pattern }) => pattern.source).join('|'), 'u');
+const anyLookalikePattern = combinePatterns(characterClasses);
+const invalidInValuePattern = combinePatterns(
+  characterClasses.filter(({ isText: isValidInValue }) => isValidInValue !== true),
+);
 
 /**
  * Matches the part of a line where only YAML syntax belongs: the indentation, the key with its
  * colon, and the characters right after the colon.
  */
-const structure = /^[^\p{L}\p{N}#]*(?:[^ :\uff1a#]*[^:\uff1a#]?[:\uff1a].{0,2})?/u;
+const syntaxPrefixPattern = /^[^\p{L}\p{N}#]*(?:[^ :\uff1a#]*[^:\uff1a#]?[:\uff1a].{0,2})?/u;
 
-export type Strange = {
+export type LookalikeMatch = {
   readonly character: string;
   /** The 0-based index in the line. */
   readonly index: number;
 };
 
 /** Finds the first character in a line that looks like YAML syntax but is not. */
-export function strangeMark(line: string): Strange | undefined {
-  const marks = structure.exec(line)?.[0] ?? '';
+export function strangeMark(line: string): LookalikeMatch | undefined {
+  const syntaxPrefix = syntaxPrefixPattern.exec(line)?.[0] ?? '';
   // YAML accepts a tab as whitespace, except in indentation.
-  const indented = /^[\s-]*/.exec(marks)?.[0].length ?? 0;
-  const found = new RegExp(anyKind, 'gu');
-  for (const { 0: character, index } of marks.matchAll(found)) {
-    if (character !== '\t' || index < indented) return { character, index };
+  const indentLength = /^[\s-]*/.exec(syntaxPrefix)?.[0].length ?? 0;
+  const globalPattern = new RegExp(anyLookalikePattern, 'gu');
+  for (const { 0: character, index } of syntaxPrefix.matchAll(globalPattern)) {
+    if (character !== '\t' || index < indentLength) return { character, index };
   }
-  const end = hiddenLineEnd.exec(line);
-  return end === null ? undefined : { character: end[0], index: end.index };
+  const lineBreak = unicodeLineBreakPattern.exec(line);
+  return lineBreak === null ? undefined : { character: lineBreak[0], index: lineBreak.index };
 }
 
 /** Returns the first character in a key or value that is probably unintended. */
 export function findLookalike(text: string): string | undefined {
   // Fast path: almost all text is printable ASCII.
   if (/^[ -~]*$/.test(text)) return undefined;
-  const mark = strangeMark(text)?.character;
-  return neverText.exec(text.replace(/[\t\n]/g, ' '))?.[0] ?? (mark === '\t' ? undefined : mark);
+  const syntaxLookalike = strangeMark(text)?.character;
+  return (
+    invalidInValuePattern.exec(text.replace(/[\t\n]/g, ' '))?.[0] ??
+    (syntaxLookalike === '\t' ? undefined : syntaxLookalike)
+  );
 }
 
 /** Returns the character's name and code point, such as "a no-break space (U+00A0)". */
 export function nameCharacter(character: string): string {
-  const name = kindOf(character)?.name ?? 'a character';
+  const name = findCharacterClass(character)?.name ?? 'a character';
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
   return character === '\t' ? name : `${name} (U+${code})`;
 }
 
 /** Returns a hint that names a lookalike found in place of YAML syntax, and says how to fix it. */
 export function explainCharacter(character: string): string {
-  const cure = kindOf(character)?.cure ?? 'delete it';
-  return `found ${nameCharacter(character)}: ${cure}`;
+  const fix = findCharacterClass(character)?.cure ?? 'delete it';
+  return `found ${nameCharacter(character)}: ${fix}`;
 }
 
-function kindOf(character: string): Kind | undefined {
-  return kinds.find(({ pattern }) => pattern.test(character));
+function findCharacterClass(character: string): CharacterClass | undefined {
+  return characterClasses.find(({ pattern }) => pattern.test(character));
 }

@@ -7,14 +7,14 @@ export type ContentResult =
   | { readonly ok: true; readonly bytes: Buffer }
   | { readonly ok: false; readonly reason: string };
 
-const filesComplaint = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
+const filesTooLargeMessage = `the files unpack to more than ${inMebibytes(limits.unpackedBytes)}`;
 
 /** Returns a decoder for the files of one config, which share a limit on their total decompressed size. */
 export function contentDecoder(): (bytes: Buffer, encoding: string) => ContentResult {
-  let left: number = limits.unpackedBytes;
+  let remainingBytes: number = limits.unpackedBytes;
   return (bytes, encoding) => {
-    const result = decodeContent(bytes, encoding, left);
-    if (result.ok && encoding.includes('gz')) left -= result.bytes.length;
+    const result = decodeContent(bytes, encoding, remainingBytes);
+    if (result.ok && encoding.includes('gz')) remainingBytes -= result.bytes.length;
     return result;
   };
 }
@@ -24,7 +24,7 @@ export function decodeContent(
   bytes: Buffer,
   encoding: string,
   bytesMax: number = limits.unpackedBytes,
-  complaint: string = filesComplaint,
+  tooLargeMessage: string = filesTooLargeMessage,
 ): ContentResult {
   switch (encoding) {
     case '':
@@ -34,13 +34,15 @@ export function decodeContent(
       return decodeBase64(bytes.toString('latin1'));
     case 'gz':
     case 'gzip':
-      return gunzip(bytes, { bytesMax, complaint });
+      return gunzip(bytes, { bytesMax, complaint: tooLargeMessage });
     case 'gz+b64':
     case 'gz+base64':
     case 'gzip+b64':
     case 'gzip+base64': {
-      const packed = decodeBase64(bytes.toString('latin1'));
-      return packed.ok ? gunzip(packed.bytes, { bytesMax, complaint }) : packed;
+      const compressed = decodeBase64(bytes.toString('latin1'));
+      return compressed.ok
+        ? gunzip(compressed.bytes, { bytesMax, complaint: tooLargeMessage })
+        : compressed;
     }
     default:
       return { ok: false, reason: `Unsupported encoding ${JSON.stringify(encoding)}` };
@@ -48,34 +50,38 @@ export function decodeContent(
 }
 
 function decodeBase64(text: string): ContentResult {
-  const plain = text.replace(/[\r\n]/g, '');
-  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(plain) || plain.length % 4 !== 0) {
-    const good = /^[A-Za-z0-9+/]*/.exec(plain)?.[0].length ?? 0;
-    const why = `illegal base64 data at input byte ${good - (good % 4)}`;
-    return { ok: false, reason: `Unable to decode base64: "${why}"` };
+  const base64 = text.replace(/[\r\n]/g, '');
+  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) {
+    const validLength = /^[A-Za-z0-9+/]*/.exec(base64)?.[0].length ?? 0;
+    const reason = `illegal base64 data at input byte ${validLength - (validLength % 4)}`;
+    return { ok: false, reason: `Unable to decode base64: "${reason}"` };
   }
-  return { ok: true, bytes: Buffer.from(plain, 'base64') };
+  return { ok: true, bytes: Buffer.from(base64, 'base64') };
 }
 
 /** If the stream is truncated after its header, returns the data that could be decompressed. */
 export function gunzip(
   bytes: Buffer,
-  { bytesMax, complaint }: { readonly bytesMax: number; readonly complaint: string },
+  {
+    bytesMax,
+    complaint: tooLargeMessage,
+  }: { readonly bytesMax: number; readonly complaint: string },
 ): ContentResult {
-  const header = bytes.length < 10 ? 'unexpected EOF' : gzipMagic(bytes);
-  if (header !== undefined) {
-    return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(header)}` };
+  const headerProblem = bytes.length < 10 ? 'unexpected EOF' : checkGzipMagic(bytes);
+  if (headerProblem !== undefined) {
+    return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(headerProblem)}` };
   }
   try {
     const options = { finishFlush: constants.Z_SYNC_FLUSH, maxOutputLength: Math.max(1, bytesMax) };
     return { ok: true, bytes: gunzipSync(bytes, options) };
   } catch (error) {
-    if (systemErrorCode(error) === 'ERR_BUFFER_TOO_LARGE') return { ok: false, reason: complaint };
+    if (systemErrorCode(error) === 'ERR_BUFFER_TOO_LARGE')
+      return { ok: false, reason: tooLargeMessage };
     return { ok: false, reason: `Unable to decode gzip: ${JSON.stringify(errorMessage(error))}` };
   }
 }
 
 /** Returns an error message unless `bytes` starts with the gzip magic number. */
-function gzipMagic(bytes: Buffer): string | undefined {
+function checkGzipMagic(bytes: Buffer): string | undefined {
   return bytes[0] === 0x1f && bytes[1] === 0x8b ? undefined : 'gzip: invalid header';
 }

@@ -34,10 +34,10 @@ class TreeReader {
   readonly #lines: LineCounter;
   /** Maps each anchor name to the most recent node that defines it. */
   readonly #anchors = new Map<string, YamlNode>();
-  readonly #open = new Set<unknown>();
-  #aliases = 0;
-  #repeated = 0;
-  #nodes = 0;
+  readonly #ancestors = new Set<unknown>();
+  #aliasCount = 0;
+  #aliasDepth = 0;
+  #nodeCount = 0;
 
   constructor(text: string, lines: LineCounter) {
     this.#text = text;
@@ -45,88 +45,99 @@ class TreeReader {
   }
 
   read(node: unknown, depth: number): TreeNode {
-    this.#nodes += 1;
-    const at = this.#position(node);
-    if (this.#nodes > limits.nodes) {
-      throw new YamlProblem(`more than ${limits.nodes} keys and values`, at, { rule: 'limit' });
+    this.#nodeCount += 1;
+    const position = this.#positionOf(node);
+    if (this.#nodeCount > limits.nodes) {
+      throw new YamlProblem(`more than ${limits.nodes} keys and values`, position, {
+        rule: 'limit',
+      });
     }
     if (depth > limits.depth) {
-      throw new YamlProblem(`nested deeper than ${limits.depth} levels`, at, { rule: 'limit' });
+      throw new YamlProblem(`nested deeper than ${limits.depth} levels`, position, {
+        rule: 'limit',
+      });
     }
-    if (isAlias(node)) return this.#alias(node.source, at, depth);
+    if (isAlias(node)) return this.#readAlias(node.source, position, depth);
     // Anchors are not redefined while an alias is being expanded.
-    if (isNode(node) && node.anchor !== undefined && this.#repeated === 0) {
+    if (isNode(node) && node.anchor !== undefined && this.#aliasDepth === 0) {
       this.#anchors.set(node.anchor, node);
     }
     if (isMap(node) || isSeq(node)) {
-      this.#open.add(node);
+      this.#ancestors.add(node);
       const tree: TreeNode = isMap(node)
-        ? { kind: 'map', entries: this.#entries(node.items, depth), at }
-        : { kind: 'list', items: node.items.map((item) => this.read(item, depth + 1)), at };
-      this.#open.delete(node);
+        ? { kind: 'map', entries: this.#readEntries(node.items, depth), at: position }
+        : {
+            kind: 'list',
+            items: node.items.map((item) => this.read(item, depth + 1)),
+            at: position,
+          };
+      this.#ancestors.delete(node);
       return tree;
     }
-    return isScalar(node) ? scalar(node, this.#textOf(node), at) : { kind: 'null', at };
+    return isScalar(node)
+      ? readScalar(node, this.#scalarText(node), position)
+      : { kind: 'null', at: position };
   }
 
   /**
    * Returns the scalar's source text without quotes. If a block scalar ends the file without a
    * final newline, the library adds one, but libyaml does not.
    */
-  #textOf(node: Scalar): string {
+  #scalarText(node: Scalar): string {
     const text = node.source ?? (typeof node.value === 'string' ? node.value : '');
     const endsFile = node.range?.[1] === this.#text.length && /\S[ \t]*$/.test(this.#text);
     return endsFile && node.type?.startsWith('BLOCK') === true ? text.replace(/\n$/, '') : text;
   }
 
-  #alias(name: string, at: Position, depth: number): TreeNode {
+  #readAlias(name: string, position: Position, depth: number): TreeNode {
     const target = this.#anchors.get(name);
-    if (target === undefined) throw new YamlProblem(`Unknown anchor '${name}' referenced`, at);
-    if (this.#open.has(target)) {
-      throw new YamlProblem(`Anchor '${name}' value contains itself`, at);
+    if (target === undefined)
+      throw new YamlProblem(`Unknown anchor '${name}' referenced`, position);
+    if (this.#ancestors.has(target)) {
+      throw new YamlProblem(`Anchor '${name}' value contains itself`, position);
     }
-    this.#aliases += 1;
-    if (this.#aliases > limits.aliases) {
-      throw new YamlProblem(`more than ${limits.aliases} aliases`, at, { rule: 'limit' });
+    this.#aliasCount += 1;
+    if (this.#aliasCount > limits.aliases) {
+      throw new YamlProblem(`more than ${limits.aliases} aliases`, position, { rule: 'limit' });
     }
-    this.#repeated += 1;
+    this.#aliasDepth += 1;
     const tree = this.read(target, depth);
-    this.#repeated -= 1;
+    this.#aliasDepth -= 1;
     return tree;
   }
 
-  #entries(items: readonly unknown[], depth: number): MapEntry[] {
-    const own: MapEntry[] = [];
+  #readEntries(items: readonly unknown[], depth: number): MapEntry[] {
+    const explicitEntries: MapEntry[] = [];
     const merged: MapEntry[] = [];
     for (const item of items) {
       if (!isPair(item)) continue;
-      const keyAt = this.#position(item.key);
+      const keyPosition = this.#positionOf(item.key);
       if (isScalar(item.key) && item.key.type === 'PLAIN' && item.key.source === '<<') {
-        merged.push(...mergedEntries(this.read(item.value, depth + 1), keyAt));
+        merged.push(...mergedEntries(this.read(item.value, depth + 1), keyPosition));
         continue;
       }
       const key = this.read(item.key, depth + 1);
       const value = this.read(item.value, depth + 1);
       if (key.kind === 'map' || key.kind === 'list') {
-        throw this.#badKey(key, keyAt);
+        throw this.#invalidKeyProblem(key, keyPosition);
       }
-      own.push({ ...keyName(key), keyAt, value });
+      explicitEntries.push({ ...keyName(key), keyAt: keyPosition, value });
     }
-    const known = new Set(own.map(({ key }) => key));
-    const first = merged.filter(({ key }) => !known.has(key) && known.add(key));
-    return [...first, ...own];
+    const seenKeys = new Set(explicitEntries.map(({ key }) => key));
+    const inheritedEntries = merged.filter(({ key }) => !seenKeys.has(key) && seenKeys.add(key));
+    return [...inheritedEntries, ...explicitEntries];
   }
 
   /** YAML parses `{{ token }}` as a map whose key is a map, but the author meant it as a template placeholder. */
-  #badKey(key: TreeNode, at: Position): YamlProblem {
+  #invalidKeyProblem(key: TreeNode, position: Position): YamlProblem {
     const message = `invalid map key: ${goSyntax(key)}`;
-    const line = this.#text.split('\n')[at.line - 1] ?? '';
-    const template = /^\{\{.*?\}\}/.exec(line.slice(Math.max(0, at.column - 2)))?.[0];
-    if (template === undefined) return new YamlProblem(message, at);
-    return new YamlProblem(`${template} ${templateWords}`, at, { referenceMessage: message });
+    const line = this.#text.split('\n')[position.line - 1] ?? '';
+    const template = /^\{\{.*?\}\}/.exec(line.slice(Math.max(0, position.column - 2)))?.[0];
+    if (template === undefined) return new YamlProblem(message, position);
+    return new YamlProblem(`${template} ${templateWords}`, position, { referenceMessage: message });
   }
 
-  #position(node: unknown): Position {
+  #positionOf(node: unknown): Position {
     const range = (node as YamlNode | null | undefined)?.range;
     if (range === undefined || range === null) return { line: 1, column: 1 };
     const { line, col } = this.#lines.linePos(range[0]);
@@ -134,34 +145,35 @@ class TreeReader {
   }
 }
 
-function mergedEntries(value: TreeNode, at: Position): readonly MapEntry[] {
+function mergedEntries(value: TreeNode, position: Position): readonly MapEntry[] {
   const maps = value.kind === 'list' ? value.items : [value];
-  return maps.flatMap((one) => {
-    if (one.kind === 'map') return one.entries;
-    throw new YamlProblem('map merge requires map or sequence of maps as the value', at);
+  return maps.flatMap((map) => {
+    if (map.kind === 'map') return map.entries;
+    throw new YamlProblem('map merge requires map or sequence of maps as the value', position);
   });
 }
 
-function scalar(node: Scalar, text: string, at: Position): ScalarNode | NullNode {
+function readScalar(node: Scalar, text: string, position: Position): ScalarNode | NullNode {
   const tag = /^tag:yaml\.org,2002:(.+)$/.exec(node.tag ?? '')?.[1];
-  if (tag === 'binary') return binary(text, at);
-  const plain = node.type === 'PLAIN' && (tag === undefined || tag !== 'str');
-  const resolved = plain || (tag !== undefined && tag !== 'str') ? plainScalar(text) : undefined;
+  if (tag === 'binary') return readBinary(text, position);
+  const isPlain = node.type === 'PLAIN' && (tag === undefined || tag !== 'str');
+  const resolved = isPlain || (tag !== undefined && tag !== 'str') ? plainScalar(text) : undefined;
   if (tag !== undefined && tag !== 'str' && resolved !== undefined) {
-    const fits = resolved.type === tag || (tag === 'float' && resolved.type === 'int');
-    if (!fits) throw new YamlProblem(`cannot decode !!str \`${text}\` as a !!${tag}`, at);
+    const matchesTag = resolved.type === tag || (tag === 'float' && resolved.type === 'int');
+    if (!matchesTag)
+      throw new YamlProblem(`cannot decode !!str \`${text}\` as a !!${tag}`, position);
   }
-  return scalarNode(resolved ?? { type: 'string', value: text }, text, at);
+  return scalarNode(resolved ?? { type: 'string', value: text }, text, position);
 }
 
-function binary(text: string, at: Position): ScalarNode {
-  const packed = text.replace(/\s/g, '');
-  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(packed) || packed.length % 4 !== 0) {
-    throw new YamlProblem('!!binary value contains invalid base64 data', at);
+function readBinary(text: string, position: Position): ScalarNode {
+  const base64 = text.replace(/\s/g, '');
+  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 !== 0) {
+    throw new YamlProblem('!!binary value contains invalid base64 data', position);
   }
-  const bytes = Buffer.from(packed, 'base64');
+  const bytes = Buffer.from(base64, 'base64');
   const decoded = bytes.toString('utf8');
-  return { kind: 'scalar', text: decoded, type: 'string', value: decoded, bytes, at };
+  return { kind: 'scalar', text: decoded, type: 'string', value: decoded, bytes, at: position };
 }
 
 /**
@@ -181,7 +193,7 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
     }
     // Allow two extra stack entries: the document at the bottom, and possibly a scalar on top.
     const deepest = parser.stack[limits.depth + 2];
-    if (deepest !== undefined) throw tooDeep(text.slice(0, deepest.offset));
+    if (deepest !== undefined) throw tooDeepProblem(text.slice(0, deepest.offset));
   }
   for (const token of parser.end()) {
     for (const document of composer.next(token)) return document;
@@ -194,8 +206,8 @@ function parseDocument(text: string, lines: LineCounter): Document | undefined {
  * Computes the position from the text, because the `LineCounter` has not yet seen the newlines in
  * the most recent tokens.
  */
-function tooDeep(before: string): YamlProblem {
-  const lines = before.split('\n');
-  const place = { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };
-  return new YamlProblem(`nested deeper than ${limits.depth} levels`, place, { rule: 'limit' });
+function tooDeepProblem(precedingText: string): YamlProblem {
+  const lines = precedingText.split('\n');
+  const position = { line: lines.length, column: (lines.at(-1) ?? '').length + 1 };
+  return new YamlProblem(`nested deeper than ${limits.depth} levels`, position, { rule: 'limit' });
 }

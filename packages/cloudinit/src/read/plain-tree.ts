@@ -17,205 +17,211 @@ export function readPlainTree(text: string): TreeNode | undefined {
   // leave them to the library.
   if (/^\ufeff|\r|\n[^\S\n]+$/.test(text)) return undefined;
   try {
-    return new PlainReader(text).read();
+    return new FastReader(text).read();
   } catch (error) {
-    if (error instanceof OtherForm) return undefined;
+    if (error instanceof UnsupportedSyntax) return undefined;
     throw error;
   }
 }
 
-class OtherForm extends Error {}
+class UnsupportedSyntax extends Error {}
 
 /** Far below `limits.depth`, so that only the library reports excessive nesting. */
 const depthMax = limits.depth / 2;
 
-const key = /^([\w/][\w./-]{0,200}) *$/;
-const comment = /#.*$/y;
-const quoted = /(?:'([^'\t]*(?:''[^'\t]*)*)'|"([^"\\\t]*)") *(?:(?<= )#.*)?$/y;
-const block = /\|([-+]?) *(?:(?<= )#.*)?$/y;
+const keyPattern = /^([\w/][\w./-]{0,200}) *$/;
+const commentPattern = /#.*$/y;
+const quotedScalarPattern = /(?:'([^'\t]*(?:''[^'\t]*)*)'|"([^"\\\t]*)") *(?:(?<= )#.*)?$/y;
+const blockHeaderPattern = /\|([-+]?) *(?:(?<= )#.*)?$/y;
 /** Matches unquoted values that start with or contain YAML syntax, and so have another meaning or need quotes. */
-const special = /^(?:[?:,[\]{}#&*!|>'"%@`]|-(?: |$))|: |:$|\t/;
+const specialScalarPattern = /^(?:[?:,[\]{}#&*!|>'"%@`]|-(?: |$))|: |:$|\t/;
 
-class PlainReader {
+class FastReader {
   readonly #lines: readonly string[];
   /** The number of lines. Text after the last newline counts as a line unless it is empty. */
-  readonly #end: number;
+  readonly #lineCount: number;
   /** The current line: its 0-based index, its text, and the column where its content starts. */
-  #line = -1;
-  #text = '';
+  #lineIndex = -1;
+  #lineText = '';
   #column = 0;
-  #nodes = 0;
+  #nodeCount = 0;
   #depth = 0;
   /** Caches parsed keys by their source text, because a file repeats the same few keys many times. */
-  readonly #keys = new Map<string, KeyName>();
+  readonly #keyCache = new Map<string, KeyName>();
 
   constructor(text: string) {
     this.#lines = textLines(text);
-    this.#end = this.#lines.length - (text.endsWith('\n') ? 1 : 0);
+    this.#lineCount = this.#lines.length - (text.endsWith('\n') ? 1 : 0);
   }
 
   read(): TreeNode {
-    this.#next();
-    if (this.#lines[this.#line] === '---') this.#next();
-    const root = this.#collection(this.#column);
-    if (this.#line < this.#end) throw new OtherForm();
+    this.#nextLine();
+    if (this.#lines[this.#lineIndex] === '---') this.#nextLine();
+    const root = this.#readCollection(this.#column);
+    if (this.#lineIndex < this.#lineCount) throw new UnsupportedSyntax();
     return root;
   }
 
   /** Advances to the next line that is not blank or a comment. At the end of the text, `#column` is -1. */
-  #next(): void {
-    for (this.#line += 1; this.#line < this.#end; this.#line += 1) {
-      this.#text = this.#lines[this.#line] ?? '';
-      this.#column = behindBlanks(this.#text, 0);
-      if (this.#column < this.#text.length && this.#text[this.#column] !== '#') return;
+  #nextLine(): void {
+    for (this.#lineIndex += 1; this.#lineIndex < this.#lineCount; this.#lineIndex += 1) {
+      this.#lineText = this.#lines[this.#lineIndex] ?? '';
+      this.#column = skipSpaces(this.#lineText, 0);
+      if (this.#column < this.#lineText.length && this.#lineText[this.#column] !== '#') return;
     }
-    this.#text = '';
+    this.#lineText = '';
     this.#column = -1;
   }
 
-  #collection(column: number): MapNode | ListNode {
+  #readCollection(column: number): MapNode | ListNode {
     this.#depth += 1;
-    if (this.#depth > depthMax) throw new OtherForm();
-    const node = this.#isItem(column) ? this.#list(column) : this.#map(column);
+    if (this.#depth > depthMax) throw new UnsupportedSyntax();
+    const node = this.#isListItem(column) ? this.#readList(column) : this.#readMap(column);
     this.#depth -= 1;
-    this.#count();
+    this.#countNode();
     return node;
   }
 
-  #map(column: number): MapNode {
-    const at = this.#place(column);
+  #readMap(column: number): MapNode {
+    const position = this.#positionAt(column);
     const entries: MapEntry[] = [];
     do {
-      const colon = this.#text.indexOf(':', column);
-      const name = this.#keyBefore(colon, column);
-      if (name === undefined) throw new OtherForm();
-      const keyAt = entries.length === 0 ? at : this.#place(column);
-      this.#count();
-      const value = this.#value(behindBlanks(this.#text, colon + 1), column, true);
-      entries.push({ key: name.key, written: name.written, keyAt, value });
+      const colon = this.#lineText.indexOf(':', column);
+      const name = this.#parseKey(colon, column);
+      if (name === undefined) throw new UnsupportedSyntax();
+      const keyPosition = entries.length === 0 ? position : this.#positionAt(column);
+      this.#countNode();
+      const value = this.#readValue(skipSpaces(this.#lineText, colon + 1), column, true);
+      entries.push({ key: name.key, written: name.written, keyAt: keyPosition, value });
     } while (this.#column === column);
-    if (this.#column > column) throw new OtherForm();
-    return { kind: 'map', entries, at };
+    if (this.#column > column) throw new UnsupportedSyntax();
+    return { kind: 'map', entries, at: position };
   }
 
-  #list(column: number): ListNode {
-    const at = this.#place(column);
+  #readList(column: number): ListNode {
+    const position = this.#positionAt(column);
     const items: TreeNode[] = [];
     do {
       // If the list is not indented relative to its parent map, this line is the map's next key.
-      if (!this.#isItem(column)) break;
-      items.push(this.#value(behindBlanks(this.#text, column + 1), column, false));
+      if (!this.#isListItem(column)) break;
+      items.push(this.#readValue(skipSpaces(this.#lineText, column + 1), column, false));
     } while (this.#column === column);
-    if (this.#column > column) throw new OtherForm();
-    return { kind: 'list', items, at };
+    if (this.#column > column) throw new UnsupportedSyntax();
+    return { kind: 'list', items, at: position };
   }
 
   /** Reads the value after a key or hyphen at `parentColumn`, and advances to the line after the value. */
-  #value(column: number, parent: number, isOfKey: boolean): TreeNode {
-    const begin = this.#text[column];
-    if (begin === undefined || (begin === '#' && this.#match(comment, column) !== undefined)) {
-      const at = this.#place(column);
-      this.#next();
-      const isBelow = this.#column > parent;
+  #readValue(column: number, parentColumn: number, isMapValue: boolean): TreeNode {
+    const firstChar = this.#lineText[column];
+    if (
+      firstChar === undefined ||
+      (firstChar === '#' && this.#match(commentPattern, column) !== undefined)
+    ) {
+      const position = this.#positionAt(column);
+      this.#nextLine();
+      const isIndented = this.#column > parentColumn;
       // A list may have the same indentation as its key.
-      const isBeside = isOfKey && this.#column === parent && this.#isItem(parent);
-      if (isBelow || isBeside) return this.#collection(this.#column);
-      this.#count();
-      return { kind: 'null', at };
+      const isUnindentedList =
+        isMapValue && this.#column === parentColumn && this.#isListItem(parentColumn);
+      if (isIndented || isUnindentedList) return this.#readCollection(this.#column);
+      this.#countNode();
+      return { kind: 'null', at: position };
     }
     const isKey = (): boolean =>
-      this.#keyBefore(this.#text.indexOf(':', column), column) !== undefined;
-    if (!isOfKey && (this.#isItem(column) || isKey())) return this.#collection(column);
-    this.#count();
-    return this.#scalar(column, parent);
+      this.#parseKey(this.#lineText.indexOf(':', column), column) !== undefined;
+    if (!isMapValue && (this.#isListItem(column) || isKey())) return this.#readCollection(column);
+    this.#countNode();
+    return this.#readScalar(column, parentColumn);
   }
 
-  #scalar(column: number, parent: number): TreeNode {
-    const at = this.#place(column);
-    const line = this.#text;
-    const begin = line[column];
-    const header = begin === '|' ? this.#match(block, column) : undefined;
+  #readScalar(column: number, parentColumn: number): TreeNode {
+    const position = this.#positionAt(column);
+    const line = this.#lineText;
+    const firstChar = line[column];
+    const header = firstChar === '|' ? this.#match(blockHeaderPattern, column) : undefined;
     if (header !== undefined) {
-      const value = this.#block(parent, header[1] ?? '');
-      return scalarNode({ type: 'string', value }, value, at);
+      const value = this.#readBlockScalar(parentColumn, header[1] ?? '');
+      return scalarNode({ type: 'string', value }, value, position);
     }
-    const between = begin === "'" || begin === '"' ? this.#match(quoted, column) : undefined;
-    this.#next();
-    if (between !== undefined) {
-      const value = between[2] ?? (between[1] ?? '').replaceAll("''", "'");
-      return scalarNode({ type: 'string', value }, value, at);
+    const quotedMatch =
+      firstChar === "'" || firstChar === '"' ? this.#match(quotedScalarPattern, column) : undefined;
+    this.#nextLine();
+    if (quotedMatch !== undefined) {
+      const value = quotedMatch[2] ?? (quotedMatch[1] ?? '').replaceAll("''", "'");
+      return scalarNode({ type: 'string', value }, value, position);
     }
-    const behind = line.indexOf(' #', column);
-    let end = behind < 0 ? line.length : behind;
+    const commentStart = line.indexOf(' #', column);
+    let end = commentStart < 0 ? line.length : commentStart;
     while (line[end - 1] === ' ') end -= 1;
     const text = line.slice(column, end);
-    if (special.test(text)) throw new OtherForm();
-    return scalarNode(plainScalar(text), text, at);
+    if (specialScalarPattern.test(text)) throw new UnsupportedSyntax();
+    return scalarNode(plainScalar(text), text, position);
   }
 
   /** Reads a literal block scalar: all lines after the "|" that are indented at least as far as its first line. */
-  #block(parent: number, chomp: string): string {
-    const begin = this.#line + 1;
-    let first = begin;
-    while (/^ *$/.test(this.#lines[first] ?? '-')) first += 1;
-    const indentation = behindBlanks(this.#lines[first] ?? '', 0);
+  #readBlockScalar(parentColumn: number, chomp: string): string {
+    const startLine = this.#lineIndex + 1;
+    let firstContentLine = startLine;
+    while (/^ *$/.test(this.#lines[firstContentLine] ?? '-')) firstContentLine += 1;
+    const indentation = skipSpaces(this.#lines[firstContentLine] ?? '', 0);
     const margin = ' '.repeat(indentation);
-    if (indentation <= parent) throw new OtherForm();
+    if (indentation <= parentColumn) throw new UnsupportedSyntax();
     const lines: string[] = [];
-    for (this.#line = begin; this.#line < this.#end; this.#line += 1) {
-      const line = this.#lines[this.#line] ?? '';
-      if (!line.startsWith(margin) && behindBlanks(line, 0) < line.length) break;
+    for (this.#lineIndex = startLine; this.#lineIndex < this.#lineCount; this.#lineIndex += 1) {
+      const line = this.#lines[this.#lineIndex] ?? '';
+      if (!line.startsWith(margin) && skipSpaces(line, 0) < line.length) break;
       // A leading blank line with more spaces than the first content line is a YAML error.
-      if (this.#line < first && line.length > indentation) throw new OtherForm();
+      if (this.#lineIndex < firstContentLine && line.length > indentation)
+        throw new UnsupportedSyntax();
       lines.push(line.slice(indentation));
     }
-    const isEnd = this.#line === this.#lines.length;
-    this.#line -= 1;
-    this.#next();
+    const isAtEndOfFile = this.#lineIndex === this.#lines.length;
+    this.#lineIndex -= 1;
+    this.#nextLine();
     if (chomp !== '+') while (lines.at(-1) === '') lines.pop();
-    return lines.join('\n') + (chomp === '-' || isEnd ? '' : '\n');
+    return lines.join('\n') + (chomp === '-' || isAtEndOfFile ? '' : '\n');
   }
 
   /** Whether a list item's hyphen is at `column`. */
-  #isItem(column: number): boolean {
-    return this.#text[column] === '-' && isBlankOrEnd(this.#text, column + 1);
+  #isListItem(column: number): boolean {
+    return this.#lineText[column] === '-' && isSpaceOrEnd(this.#lineText, column + 1);
   }
 
   /** Parses the text between `column` and `colon` as a key. Returns undefined if it is not one. */
-  #keyBefore(colon: number, column: number): KeyName | undefined {
-    if (colon < 0 || !isBlankOrEnd(this.#text, colon + 1)) return undefined;
-    const before = this.#text.slice(column, colon);
-    const known = this.#keys.get(before);
-    if (known !== undefined) return known;
-    const name = key.exec(before)?.[1];
+  #parseKey(colon: number, column: number): KeyName | undefined {
+    if (colon < 0 || !isSpaceOrEnd(this.#lineText, colon + 1)) return undefined;
+    const keyText = this.#lineText.slice(column, colon);
+    const cached = this.#keyCache.get(keyText);
+    if (cached !== undefined) return cached;
+    const name = keyPattern.exec(keyText)?.[1];
     if (name === undefined) return undefined;
-    const found = keyName(scalarNode(plainScalar(name), name, this.#place(column)));
-    this.#keys.set(before, found);
-    return found;
+    const parsedKey = keyName(scalarNode(plainScalar(name), name, this.#positionAt(column)));
+    this.#keyCache.set(keyText, parsedKey);
+    return parsedKey;
   }
 
   #match(pattern: RegExp, column: number): RegExpExecArray | undefined {
     pattern.lastIndex = column;
-    return pattern.exec(this.#text) ?? undefined;
+    return pattern.exec(this.#lineText) ?? undefined;
   }
 
-  #place(column: number): Position {
-    return { line: this.#line + 1, column: column + 1 };
+  #positionAt(column: number): Position {
+    return { line: this.#lineIndex + 1, column: column + 1 };
   }
 
-  #count(): void {
-    this.#nodes += 1;
-    if (this.#nodes > limits.nodes) throw new OtherForm();
+  #countNode(): void {
+    this.#nodeCount += 1;
+    if (this.#nodeCount > limits.nodes) throw new UnsupportedSyntax();
   }
 }
 
 /** Returns the index of the first non-space character at or after `column`. */
-function behindBlanks(line: string, column: number): number {
-  let behind = column;
-  while (line[behind] === ' ') behind += 1;
-  return behind;
+function skipSpaces(line: string, column: number): number {
+  let index = column;
+  while (line[index] === ' ') index += 1;
+  return index;
 }
 
-function isBlankOrEnd(line: string, column: number): boolean {
+function isSpaceOrEnd(line: string, column: number): boolean {
   return column === line.length || line[column] === ' ';
 }

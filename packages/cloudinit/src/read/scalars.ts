@@ -10,29 +10,31 @@ export type ScalarValue =
   | { readonly type: 'int'; readonly value: bigint }
   | { readonly type: 'float'; readonly value: number };
 
-const all = (words: string, value: ScalarValue): (readonly [string, ScalarValue])[] =>
-  words.split(' ').map((word) => [word, value]);
+const keywordEntries = (
+  spellings: string,
+  value: ScalarValue,
+): (readonly [string, ScalarValue])[] => spellings.split(' ').map((spelling) => [spelling, value]);
 /** Unquoted scalars that resolve to null, a boolean or a special float. */
-const words: ReadonlyMap<string, ScalarValue> = new Map([
+const keywords: ReadonlyMap<string, ScalarValue> = new Map([
   ['', { type: 'null' }],
-  ...all('~ null Null NULL', { type: 'null' }),
-  ...all('y Y yes Yes YES true True TRUE on On ON', { type: 'bool', value: true }),
-  ...all('n N no No NO false False FALSE off Off OFF', { type: 'bool', value: false }),
-  ...all('.inf .Inf .INF +.inf +.Inf +.INF', { type: 'float', value: Infinity }),
-  ...all('-.inf -.Inf -.INF', { type: 'float', value: -Infinity }),
-  ...all('.nan .NaN .NAN', { type: 'float', value: Number.NaN }),
+  ...keywordEntries('~ null Null NULL', { type: 'null' }),
+  ...keywordEntries('y Y yes Yes YES true True TRUE on On ON', { type: 'bool', value: true }),
+  ...keywordEntries('n N no No NO false False FALSE off Off OFF', { type: 'bool', value: false }),
+  ...keywordEntries('.inf .Inf .INF +.inf +.Inf +.INF', { type: 'float', value: Infinity }),
+  ...keywordEntries('-.inf -.Inf -.INF', { type: 'float', value: -Infinity }),
+  ...keywordEntries('.nan .NaN .NAN', { type: 'float', value: Number.NaN }),
 ]);
-const float = /^[-+]?(\d+(\.\d*)?|\.\d+)([eE][-+]?\d+)?$/;
+const floatPattern = /^[-+]?(\d+(\.\d*)?|\.\d+)([eE][-+]?\d+)?$/;
 
 /** Resolves an unquoted, untagged scalar. */
 export function plainScalar(text: string): ScalarValue {
-  const word = words.get(text);
-  if (word !== undefined) return word;
+  const keywordValue = keywords.get(text);
+  if (keywordValue !== undefined) return keywordValue;
   if (!/^[-+.0-9]/.test(text)) return { type: 'string', value: text };
-  return plainNumber(text.replaceAll('_', '')) ?? { type: 'string', value: text };
+  return parseNumber(text.replaceAll('_', '')) ?? { type: 'string', value: text };
 }
 
-function plainNumber(text: string): ScalarValue | undefined {
+function parseNumber(text: string): ScalarValue | undefined {
   const match = /^([-+]?)(0x[0-9a-fA-F]+|0b[01]+|0o?[0-7]*|[1-9]\d*)$/.exec(text);
   const digits = match?.[2];
   if (digits !== undefined && digits !== '0o') {
@@ -40,15 +42,15 @@ function plainNumber(text: string): ScalarValue | undefined {
     const value = BigInt(octal === undefined ? digits : `0o${octal}`);
     return { type: 'int', value: match?.[1] === '-' ? -value : value };
   }
-  return float.test(text) ? { type: 'float', value: Number(text) } : undefined;
+  return floatPattern.test(text) ? { type: 'float', value: Number(text) } : undefined;
 }
 
 /** `text` is the scalar's source text, without quotes. */
 export function scalarNode(
   resolved: ScalarValue,
   text: string,
-  at: Position,
+  position: Position,
 ): ScalarNode | NullNode {
-  if (resolved.type === 'null') return { kind: 'null', at };
-  return { kind: 'scalar', text, type: resolved.type, value: resolved.value, at };
+  if (resolved.type === 'null') return { kind: 'null', at: position };
+  return { kind: 'scalar', text, type: resolved.type, value: resolved.value, at: position };
 }

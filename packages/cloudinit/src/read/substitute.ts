@@ -11,17 +11,17 @@ export type Addresses = {
 
 /** Replaces the address variables in `text`. A variable without an address becomes the empty string. */
 export function substitute(text: string, addresses: Addresses): string {
-  const names: readonly (readonly [string, string | undefined])[] = [
+  const replacements: readonly (readonly [string, string | undefined])[] = [
     ['$public_ipv4', addresses.publicIpv4],
     ['$private_ipv4', addresses.privateIpv4],
     ['$public_ipv6', addresses.publicIpv6],
     ['$private_ipv6', addresses.privateIpv6],
   ];
   let result = text;
-  for (const [name, address] of names) {
+  for (const [name, address] of replacements) {
     const escaped = name.replace('$', '\\$');
-    const plain = new RegExp(`(^|[^\\\\])${escaped}`, 'g');
-    result = result.replace(plain, (_match, before: string) => before + (address ?? ''));
+    const unescapedPattern = new RegExp(`(^|[^\\\\])${escaped}`, 'g');
+    result = result.replace(unescapedPattern, (_match, before: string) => before + (address ?? ''));
     result = result.replaceAll(`\\${name}`, name);
   }
   return result;
@@ -47,13 +47,13 @@ export function unresolvedNames(text: string, addresses: Addresses): readonly st
 
 /** Returns the variables to set in /etc/environment for these addresses. */
 export function environmentVariables(addresses: Addresses): readonly (readonly [string, string])[] {
-  const all: readonly (readonly [string, string | undefined])[] = [
+  const variables: readonly (readonly [string, string | undefined])[] = [
     ['COREOS_PUBLIC_IPV4', addresses.publicIpv4],
     ['COREOS_PRIVATE_IPV4', addresses.privateIpv4],
     ['COREOS_PUBLIC_IPV6', addresses.publicIpv6],
     ['COREOS_PRIVATE_IPV6', addresses.privateIpv6],
   ];
-  return all.flatMap(([name, value]) =>
+  return variables.flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [[name, value] as const],
   );
 }

@@ -1,14 +1,14 @@
 // Splits text into lines the way an editor counts them.
 
-let last: { readonly text: string; readonly lines: readonly string[] } = { text: '', lines: [''] };
+let cache: { readonly text: string; readonly lines: readonly string[] } = { text: '', lines: [''] };
 
 /**
  * Returns the lines without their line endings. The last result is cached, because a report needs
  * the lines again for each finding.
  */
 export function textLines(text: string): readonly string[] {
-  if (last.text !== text) last = { text, lines: splitLines(text) };
-  return last.lines;
+  if (cache.text !== text) cache = { text, lines: splitLines(text) };
+  return cache.lines;
 }
 
 /**
@@ -16,8 +16,8 @@ export function textLines(text: string): readonly string[] {
  * regular expression.
  */
 export function splitLines(text: string): string[] {
-  return text.split(text.includes('\r') ? lineEnd : '\n');
+  return text.split(text.includes('\r') ? lineEndingPattern : '\n');
 }
 
 /** Matches LF, CRLF, the CR of classic Mac OS, and the CRCRLF of a file that was converted twice. */
-const lineEnd = /(?<!\r)\r+\n|[\r\n]/;
+const lineEndingPattern = /(?<!\r)\r+\n|[\r\n]/;

@@ -14,7 +14,7 @@ export type TreeResult =
 /** Reads the first document of `text`; never throws. */
 export function readTree(text: string): TreeResult {
   try {
-    const problem = beyondLimit(text) ?? controlCharacter(text);
+    const problem = checkSizeLimit(text) ?? controlCharacter(text);
     if (problem !== undefined) return { ok: false, problem };
     return { ok: true, root: readPlainTree(text) ?? readLibraryTree(text) };
   } catch (error) {
@@ -24,15 +24,18 @@ export function readTree(text: string): TreeResult {
 }
 
 /** If the text is too large, returns a problem at the position where it exceeds the limit. */
-function beyondLimit(text: string): YamlProblem | undefined {
+function checkSizeLimit(text: string): YamlProblem | undefined {
   // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (text.length * 3 <= limits.textBytes) return undefined;
   const bytes = Buffer.from(text);
   if (bytes.length <= limits.textBytes) return undefined;
-  const before = bytes.toString('utf8', 0, limits.textBytes).split('\n');
-  const at = { line: before.length, column: (before.at(-1) ?? '').length + 1 };
+  const linesWithinLimit = bytes.toString('utf8', 0, limits.textBytes).split('\n');
+  const position = {
+    line: linesWithinLimit.length,
+    column: (linesWithinLimit.at(-1) ?? '').length + 1,
+  };
   const hint = 'have a unit download large files instead of embedding them';
-  return new YamlProblem(`larger than ${inMebibytes(limits.textBytes)}`, at, {
+  return new YamlProblem(`larger than ${inMebibytes(limits.textBytes)}`, position, {
     rule: 'limit',
     hint,
   });
@@ -55,17 +58,23 @@ export function valueOf(node: TreeNode | undefined, key: string): TreeNode | und
     isRepeated = first !== undefined;
     first ??= entry;
   }
-  return isRepeated ? joinedValue(entries, key) : first?.value;
+  return isRepeated ? mergeDuplicateValues(entries, key) : first?.value;
 }
 
-function joinedValue(entries: readonly MapEntry[], key: string): TreeNode | undefined {
-  const all = entries.flatMap((entry) => (entry.key === key ? [entry.value] : []));
-  const last = all.findLast(({ kind }) => kind !== 'null') ?? all[0];
+function mergeDuplicateValues(entries: readonly MapEntry[], key: string): TreeNode | undefined {
+  const values = entries.flatMap((entry) => (entry.key === key ? [entry.value] : []));
+  const last = values.findLast(({ kind }) => kind !== 'null') ?? values[0];
   if (last?.kind === 'map') {
-    return { ...last, entries: all.flatMap((one) => (one.kind === 'map' ? one.entries : [])) };
+    return {
+      ...last,
+      entries: values.flatMap((value) => (value.kind === 'map' ? value.entries : [])),
+    };
   }
   if (last?.kind === 'list') {
-    return { ...last, items: all.flatMap((one) => (one.kind === 'list' ? one.items : [])) };
+    return {
+      ...last,
+      items: values.flatMap((value) => (value.kind === 'list' ? value.items : [])),
+    };
   }
   return last;
 }

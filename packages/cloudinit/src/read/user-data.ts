@@ -22,11 +22,11 @@ export type SavedText = {
  * TextEncodingError if the bytes are not text.
  */
 export function readUserData(bytes: Buffer): SavedText {
-  const plain = isGzip(bytes) ? unpacked(bytes) : bytes;
-  const message = noteOnBytes(plain);
+  const uncompressed = isGzip(bytes) ? decompress(bytes) : bytes;
+  const message = findEncodingProblem(uncompressed);
   const notes: readonly Note[] =
     message === undefined ? [] : [{ rule: 'file-form', line: 1, column: 1, message }];
-  return { text: decodeText(plain), notes };
+  return { text: decodeText(uncompressed), notes };
 }
 
 /** Like `readUserData`, but returns only the text. */
@@ -38,16 +38,16 @@ function isGzip(bytes: Buffer): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
 
-function unpacked(bytes: Buffer): Buffer {
-  const complaint = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
-  const result = gunzip(bytes, { bytesMax: limits.textBytes, complaint });
+function decompress(bytes: Buffer): Buffer {
+  const tooLargeMessage = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
+  const result = gunzip(bytes, { bytesMax: limits.textBytes, complaint: tooLargeMessage });
   if (result.ok) return result.bytes;
   const message = `Failed decompressing user-data from datasource: ${result.reason}`;
   throw new CloudinitError('E_USER_DATA', message);
 }
 
 /** Real CoreOS machines require a first line that ends in LF, and only accept UTF-8 without a byte order mark. */
-function noteOnBytes(bytes: Buffer): string | undefined {
+function findEncodingProblem(bytes: Buffer): string | undefined {
   const start = bytes.toString('latin1', 0, 3);
   if (start === '\u00ef\u00bb\u00bf') return markNote.message;
   if (/^(?:\u00ff\u00fe|\u00fe\u00ff|\0|.\0)/s.test(start)) {
@@ -72,8 +72,8 @@ export function isIgnition(text: string): boolean {
   const entries = Object.entries(value);
   const version = entries.find(([key]) => key.toLowerCase() === 'ignitionversion')?.[1] as unknown;
   // "1.0" is an integer to JSON.parse but not to the original.
-  const written = /"ignitionversion"\s*:\s*-?\d+\s*[,}]/i.test(text);
-  if (Number.isInteger(version) && written) return true;
+  const isIntegerLiteral = /"ignitionversion"\s*:\s*-?\d+\s*[,}]/i.test(text);
+  if (Number.isInteger(version) && isIntegerLiteral) return true;
   const section = entries.find(([key]) => key.toLowerCase() === 'ignition')?.[1] as unknown;
   if (typeof section !== 'object' || section === null) return false;
   return typeof (section as { version?: unknown }).version === 'string';

@@ -24,58 +24,60 @@ export const markNote: Note = {
 };
 
 /** Matches what may precede the header: blank, comment, "---" and code fence lines, then indentation. */
-const lead =
+const preamblePattern =
   /^(?:[ \t]*(?:---[ \t]*|(?:```|~~~)[^\n]*|#(?:[ \t#][^\n]*)?)?\n)*[ \t]*(?=#cloud-config(?:[^\S\n]|\u0085)*(?:\n|$))/;
 
 /** Returns the text as if it started with its header, or undefined if it is not a cloud-config. */
-export function unwrap(given: string): Unwrapped | undefined {
+export function unwrap(input: string): Unwrapped | undefined {
   // Strip byte order marks and normalize line endings. YAML accepts every kind of line ending, even
   // mixed in one file.
-  const unmarked = given.replace(/^\uFEFF+/, '');
-  const text = unmarked.includes('\r') ? splitLines(unmarked).join('\n') : unmarked;
-  const before = lead.exec(text)?.[0];
-  if (before === undefined) return undefined;
-  const end = closingFence(text, before.length - before.lastIndexOf('\n') - 1);
+  const withoutBom = input.replace(/^\uFEFF+/, '');
+  const text = withoutBom.includes('\r') ? splitLines(withoutBom).join('\n') : withoutBom;
+  const preamble = preamblePattern.exec(text)?.[0];
+  if (preamble === undefined) return undefined;
+  const fenceStart = findClosingFence(text, preamble.length - preamble.lastIndexOf('\n') - 1);
   // Replace the preamble with spaces, because a second "---" marker would start a second document.
-  const unwrapped = before.replace(/\S/g, ' ') + text.slice(before.length, end);
+  const unwrapped = preamble.replace(/\S/g, ' ') + text.slice(preamble.length, fenceStart);
   const notes = [
-    ...(given.startsWith('\uFEFF') ? [markNote] : []),
-    ...(before === '' ? [] : [noteOn(before)]),
-    ...(before === '' && end !== undefined ? [noteOnFence(text.slice(0, end))] : []),
+    ...(input.startsWith('\uFEFF') ? [markNote] : []),
+    ...(preamble === '' ? [] : [preambleNote(preamble)]),
+    ...(preamble === '' && fenceStart !== undefined
+      ? [closingFenceNote(text.slice(0, fenceStart))]
+      : []),
   ];
   return { text: unwrapped, notes };
 }
 
 /** Returns the offset of the last line if it is a code fence that is indented no further than the header. */
-function closingFence(text: string, indentation: number): number | undefined {
-  const end = text.trimEnd();
-  const begin = end.lastIndexOf('\n') + 1;
-  const blanks = /^( *)(?:`{3,}|~{3,})$/.exec(end.slice(begin))?.[1];
-  return blanks !== undefined && blanks.length <= indentation ? begin : undefined;
+function findClosingFence(text: string, indentation: number): number | undefined {
+  const trimmed = text.trimEnd();
+  const lastLineStart = trimmed.lastIndexOf('\n') + 1;
+  const fenceIndent = /^( *)(?:`{3,}|~{3,})$/.exec(trimmed.slice(lastLineStart))?.[1];
+  return fenceIndent !== undefined && fenceIndent.length <= indentation ? lastLineStart : undefined;
 }
 
-function noteOn(before: string): Note {
-  const [first = ''] = before.split('\n', 1);
-  const what = nameOf(first.trim());
-  const place = before.includes('\n')
-    ? `on the first line, before this ${what}`
+function preambleNote(preamble: string): Note {
+  const [firstLine = ''] = preamble.split('\n', 1);
+  const lineKind = describePreambleLine(firstLine.trim());
+  const requirement = preamble.includes('\n')
+    ? `on the first line, before this ${lineKind}`
     : 'without indentation';
   return {
     rule: 'mark-before-header',
     line: 1,
     column: 1,
-    message: `CoreOS requires #cloud-config ${place}`,
+    message: `CoreOS requires #cloud-config ${requirement}`,
   };
 }
 
-function nameOf(line: string): string {
+function describePreambleLine(line: string): string {
   if (line === '') return 'empty line';
   if (line.startsWith('#')) return 'comment';
   return line.startsWith('---') ? 'document marker' : 'code fence';
 }
 
-function noteOnFence(before: string): Note {
-  const line = before.split('\n').length;
+function closingFenceNote(textBeforeFence: string): Note {
+  const line = textBeforeFence.split('\n').length;
   return {
     rule: 'file-form',
     line,

@@ -3,7 +3,7 @@
 import type { Position } from './tree-node.js';
 
 /** Matches the colon that ends a key. */
-const colon = /:(?=\s|$)/;
+const keyColonPattern = /:(?=\s|$)/;
 
 export class YamlLines {
   readonly #lines: readonly string[];
@@ -25,10 +25,10 @@ export class YamlLines {
    * If `position` is on a blank or comment line, returns the start of the next line with content.
    * Otherwise returns `position`.
    */
-  textFrom(at: Position): Position {
-    let { line } = at;
+  textFrom(position: Position): Position {
+    let { line } = position;
     while (line < this.#lines.length && this.#isBlank(line)) line += 1;
-    return line === at.line || this.#isBlank(line) ? at : { line, column: 1 };
+    return line === position.line || this.#isBlank(line) ? position : { line, column: 1 };
   }
 
   /** Returns the key at the start of a line, after any list hyphens, or undefined if there is none. */
@@ -43,26 +43,27 @@ export class YamlLines {
 
   /** Returns the nearest preceding line whose content starts at or before `column`, or 0 if there is none. */
   above({ line, column }: Position): number {
-    for (let above = line - 1; above > 0; above -= 1) {
-      if (!this.#isBlank(above) && this.columnOf(above) <= column) return above;
+    for (let previous = line - 1; previous > 0; previous -= 1) {
+      if (!this.#isBlank(previous) && this.columnOf(previous) <= column) return previous;
     }
     return 0;
   }
 
   /** Returns the line of the first key colon at or after `position`. That colon belongs to the misplaced key. */
-  colonFrom(at: Position): number {
-    if (colon.test(this.from(at))) return at.line;
-    for (let line = at.line + 1; line <= this.#lines.length; line += 1) {
-      if (!this.#isBlank(line) && colon.test(this.at(line))) return line;
+  colonFrom(position: Position): number {
+    if (keyColonPattern.test(this.from(position))) return position.line;
+    for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
+      if (!this.#isBlank(line) && keyColonPattern.test(this.at(line))) return line;
     }
-    return at.line;
+    return position.line;
   }
 
   /** Returns the line after a plain scalar, which continues over further-indented lines that have no colon. */
-  behindText(at: Position): number {
-    for (let line = at.line + 1; line <= this.#lines.length; line += 1) {
+  behindText(position: Position): number {
+    for (let line = position.line + 1; line <= this.#lines.length; line += 1) {
       if (this.#isBlank(line)) continue;
-      if (this.columnOf(line) <= at.column || colon.test(this.at(line))) return line;
+      if (this.columnOf(line) <= position.column || keyColonPattern.test(this.at(line)))
+        return line;
     }
     return this.end;
   }
@@ -72,24 +73,26 @@ export class YamlLines {
    * character, or undefined if there is none.
    */
   quoteFrom({ line, column }: Position): number | undefined {
-    const opened = this.at(line).slice(0, column);
-    const quote = opened.lastIndexOf('"') > opened.lastIndexOf("'") ? '"' : "'";
-    const found = this.#lines.findIndex((text, i) => i >= line && text.includes(quote));
-    return found < 0 ? undefined : found + 1;
+    const prefix = this.at(line).slice(0, column);
+    const quote = prefix.lastIndexOf('"') > prefix.lastIndexOf("'") ? '"' : "'";
+    const index = this.#lines.findIndex((text, i) => i >= line && text.includes(quote));
+    return index < 0 ? undefined : index + 1;
   }
 
   /** Returns the first line, up to `lastLine`, whose value opens a quote without closing it. */
-  openQuote(last: number): number | undefined {
-    const open = /(?:^|[:-] +)(?:"(?:\\.|[^"\\])*|'[^']*)$/;
-    const found = this.#lines.findIndex((text, i) => i < last && open.test(text));
-    return found < 0 ? undefined : found + 1;
+  openQuote(lastLine: number): number | undefined {
+    const unclosedQuotePattern = /(?:^|[:-] +)(?:"(?:\\.|[^"\\])*|'[^']*)$/;
+    const index = this.#lines.findIndex(
+      (text, i) => i < lastLine && unclosedQuotePattern.test(text),
+    );
+    return index < 0 ? undefined : index + 1;
   }
 
   /** Whether the previous non-blank line ends in an unquoted value, which could continue on `line`. */
   isPlainAbove(line: number): boolean {
-    let above = line - 1;
-    while (above > 0 && this.#isBlank(above)) above -= 1;
-    return above > 0 && !/(:|[:-] +(["'[{|>&*!].*)?)$/.test(this.at(above));
+    let previous = line - 1;
+    while (previous > 0 && this.#isBlank(previous)) previous -= 1;
+    return previous > 0 && !/(:|[:-] +(["'[{|>&*!].*)?)$/.test(this.at(previous));
   }
 
   /**
@@ -99,10 +102,10 @@ export class YamlLines {
   isBetweenItems(line: number): boolean {
     const column = this.columnOf(line);
     if (/^\s*- /.test(this.at(line))) return false;
-    for (let above = line - 1; above > 0; above -= 1) {
-      const dash = /^(\s*)- /.exec(this.at(above))?.[1]?.length ?? Infinity;
-      if (this.#isBlank(above) || this.columnOf(above) <= column) return false;
-      if (dash + 1 < column) return true;
+    for (let previous = line - 1; previous > 0; previous -= 1) {
+      const hyphenIndex = /^(\s*)- /.exec(this.at(previous))?.[1]?.length ?? Infinity;
+      if (this.#isBlank(previous) || this.columnOf(previous) <= column) return false;
+      if (hyphenIndex + 1 < column) return true;
     }
     return false;
   }

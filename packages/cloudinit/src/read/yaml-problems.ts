@@ -18,7 +18,7 @@ export class YamlProblem extends Error {
 
   constructor(
     message: string,
-    at: Position,
+    position: Position,
     options: {
       readonly rule?: 'limit';
       readonly referenceLine?: number;
@@ -28,40 +28,40 @@ export class YamlProblem extends Error {
   ) {
     super(message);
     this.rule = options.rule ?? 'syntax';
-    this.at = at;
+    this.at = position;
     this.referenceLine = options.referenceLine ?? 1;
     this.referenceMessage = options.referenceMessage ?? message;
     this.hint = options.hint;
   }
 }
 
-const values = 'mapping values are not allowed in this context';
-const noKey = 'did not find expected key';
-const noColon = "could not find expected ':'";
-const endOfStream = 'found unexpected end of stream';
-const noStart = 'found character that cannot start any token';
-const noItem = "did not find expected '-' indicator";
+const mappingValuesMessage = 'mapping values are not allowed in this context';
+const missingKeyMessage = 'did not find expected key';
+const missingColonMessage = "could not find expected ':'";
+const endOfStreamMessage = 'found unexpected end of stream';
+const invalidStartMessage = 'found character that cannot start any token';
+const missingHyphenMessage = "did not find expected '-' indicator";
 
 /** Maps the YAML library's errors, by code and message pattern, to libyaml's messages. */
-const texts: readonly (readonly [string, RegExp, string])[] = [
-  ['TAB_AS_INDENT', /^/, noStart],
-  ['BAD_SCALAR_START', /^/, noStart],
-  ['BLOCK_AS_IMPLICIT_KEY', /^A block sequence/, noKey],
-  ['BLOCK_AS_IMPLICIT_KEY', /^/, values],
-  ['MULTILINE_IMPLICIT_KEY', /^/, values],
+const libyamlMessages: readonly (readonly [string, RegExp, string])[] = [
+  ['TAB_AS_INDENT', /^/, invalidStartMessage],
+  ['BAD_SCALAR_START', /^/, invalidStartMessage],
+  ['BLOCK_AS_IMPLICIT_KEY', /^A block sequence/, missingKeyMessage],
+  ['BLOCK_AS_IMPLICIT_KEY', /^/, mappingValuesMessage],
+  ['MULTILINE_IMPLICIT_KEY', /^/, mappingValuesMessage],
   ['BAD_INDENT', /^Flow/, "did not find expected ',' or ']'"],
-  ['BAD_INDENT', /sequence items/, noItem],
-  ['BAD_INDENT', /^/, noKey],
-  ['MISSING_CHAR', /^Implicit map keys/, noColon],
-  ['MISSING_CHAR', /^Missing closing/, endOfStream],
-  ['MISSING_CHAR', /^Sequence item/, noItem],
-  ['MISSING_CHAR', /^Block scalars/, noKey],
+  ['BAD_INDENT', /sequence items/, missingHyphenMessage],
+  ['BAD_INDENT', /^/, missingKeyMessage],
+  ['MISSING_CHAR', /^Implicit map keys/, missingColonMessage],
+  ['MISSING_CHAR', /^Missing closing/, endOfStreamMessage],
+  ['MISSING_CHAR', /^Sequence item/, missingHyphenMessage],
+  ['MISSING_CHAR', /^Block scalars/, missingKeyMessage],
   ['MISSING_CHAR', /^Flow|Expected flow|end with/, "did not find expected ',' or ']'"],
   ['BAD_DQ_ESCAPE', /^/, 'found unknown escape character'],
   ['BAD_ALIAS', /^/, 'did not find expected alphabetic or numeric character'],
   ['BAD_DIRECTIVE', /^/, 'found uknown directive name'],
   ['UNEXPECTED_TOKEN', /block-seq-ind/, 'block sequence entries are not allowed in this context'],
-  ['UNEXPECTED_TOKEN', /^/, noKey],
+  ['UNEXPECTED_TOKEN', /^/, missingKeyMessage],
 ];
 
 /** Returns the document's first error. An unknown directive, which the library only warns about, also counts. */
@@ -73,16 +73,18 @@ export function libraryProblem(
   const directive = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE');
   const error = document.errors[0] ?? directive;
   if (error === undefined) return undefined;
-  const own = error.message.split('\n')[0] ?? '';
-  const found = texts.find(([code, start]) => code === error.code && start.test(own))?.[2];
+  const libraryMessage = error.message.split('\n')[0] ?? '';
+  const libyamlMessage = libyamlMessages.find(
+    ([code, messagePattern]) => code === error.code && messagePattern.test(libraryMessage),
+  )?.[2];
   const { line, col } = counter.linePos(Math.min(error.pos[0], text.length));
   const lines = new YamlLines(text);
-  const at = lines.textFrom({ line, column: col });
-  const noticed = noticedByLibyaml(found ?? own, at, lines);
-  const explained = explainSyntax(noticed.message, at, lines);
-  return new YamlProblem(noticed.message, explained.at, {
-    referenceLine: Math.max(1, noticed.line - 1),
-    hint: explained.hint ?? (found === undefined ? undefined : own),
+  const position = lines.textFrom({ line, column: col });
+  const libyamlError = predictLibyamlError(libyamlMessage ?? libraryMessage, position, lines);
+  const explained = explainSyntax(libyamlError.message, position, lines);
+  return new YamlProblem(libyamlError.message, explained.at, {
+    referenceLine: Math.max(1, libyamlError.line - 1),
+    hint: explained.hint ?? (libyamlMessage === undefined ? undefined : libraryMessage),
   });
 }
 
@@ -90,38 +92,44 @@ export function libraryProblem(
  * libyaml keeps reading past the point where the library stops, so it reports some errors on a
  * later line or with a different message.
  */
-function noticedByLibyaml(
+function predictLibyamlError(
   message: string,
-  at: Position,
+  position: Position,
   lines: YamlLines,
 ): { readonly message: string; readonly line: number } {
-  const { line } = at;
+  const { line } = position;
   switch (message) {
-    case endOfStream: {
-      const closed = lines.quoteFrom(at);
-      return closed === undefined ? { message, line: lines.end } : { message: noKey, line: closed };
+    case endOfStreamMessage: {
+      const closingLine = lines.quoteFrom(position);
+      return closingLine === undefined
+        ? { message, line: lines.end }
+        : { message: missingKeyMessage, line: closingLine };
     }
-    case noColon:
-      return { message, line: lines.behindText(at) };
-    case noStart:
+    case missingColonMessage:
+      return { message, line: lines.behindText(position) };
+    case invalidStartMessage:
       if (!lines.at(line).startsWith('\t') || !lines.isPlainAbove(line)) return { message, line };
       return { message: 'found a tab character that violates indentation', line };
-    case noKey:
+    case missingKeyMessage:
       if (/^\s*\t/.test(lines.at(line))) {
         return { message: 'found a tab character where an indentation space is expected', line };
       }
-      if (lines.isBetweenItems(line)) return { message: noItem, line };
-      if (at.column > 1 || lines.columnOf(line) > 1) return { message, line };
+      if (lines.isBetweenItems(line)) return { message: missingHyphenMessage, line };
+      if (position.column > 1 || lines.columnOf(line) > 1) return { message, line };
       return { message: 'did not find expected <document start>', line };
-    case values: {
-      if (/^[%@`]/.test(lines.from(at))) return { message: noStart, line };
-      if (at.column > lines.columnOf(line)) return { message, line: lines.colonFrom(at) };
-      if (lines.from(at).startsWith('- ')) return { message: noKey, line };
+    case mappingValuesMessage: {
+      if (/^[%@`]/.test(lines.from(position))) return { message: invalidStartMessage, line };
+      if (position.column > lines.columnOf(line))
+        return { message, line: lines.colonFrom(position) };
+      if (lines.from(position).startsWith('- ')) return { message: missingKeyMessage, line };
       // Without a colon, the first key of a map could still be a plain scalar. A later one is a key
       // that lacks its colon.
-      const above = lines.above(at);
-      const isFirst = above === 0 || lines.columnOf(above) < at.column;
-      return { message: isFirst ? values : noColon, line: lines.behindText(at) };
+      const previousLine = lines.above(position);
+      const isFirstKey = previousLine === 0 || lines.columnOf(previousLine) < position.column;
+      return {
+        message: isFirstKey ? mappingValuesMessage : missingColonMessage,
+        line: lines.behindText(position),
+      };
     }
     default:
       return { message, line };
@@ -130,13 +138,17 @@ function noticedByLibyaml(
 
 /** Reports the first character that YAML forbids, including those that stand for invalid UTF-8 bytes. */
 export function controlCharacter(text: string): YamlProblem | undefined {
-  const bad = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
-  const at = text.search(bad);
-  if (at < 0) return undefined;
-  const before = text.slice(0, at).split('\n');
-  const place = { line: before.length, column: (before.at(-1) ?? '').length + 1 };
-  const hint = `found ${nameCharacter(text[at] ?? '')}: delete it`;
-  return new YamlProblem('control characters are not allowed', place, { hint });
+  const forbiddenPattern =
+    /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
+  const offset = text.search(forbiddenPattern);
+  if (offset < 0) return undefined;
+  const precedingLines = text.slice(0, offset).split('\n');
+  const position = {
+    line: precedingLines.length,
+    column: (precedingLines.at(-1) ?? '').length + 1,
+  };
+  const hint = `found ${nameCharacter(text[offset] ?? '')}: delete it`;
+  return new YamlProblem('control characters are not allowed', position, { hint });
 }
 
 /** Formats a value like Go's %#v. Used for keys that are not scalars, such as an unrendered `{{ x }}`. */
@@ -150,7 +162,7 @@ export function goSyntax(node: TreeNode): string {
       return `[]interface {}{${node.items.map(goSyntax).join(', ')}}`;
     case 'map': {
       const entries = node.entries.map(
-        ({ key, written, value }) => `${JSON.stringify(written ?? key)}:${goSyntax(value)}`,
+        ({ key, written: rawKey, value }) => `${JSON.stringify(rawKey ?? key)}:${goSyntax(value)}`,
       );
       return `map[interface {}]interface {}{${entries.join(', ')}}`;
     }

@@ -8,32 +8,34 @@ import { parseJson, textAt, valueAt } from './json.js';
 import { noMetadata } from './source.js';
 import type { Metadata, Source } from './source.js';
 
-export function configDriveSource(folder: string): Source {
-  const openstack = join(folder, 'openstack');
-  const place = join(openstack, 'latest/user_data');
+export function configDriveSource(mountDir: string): Source {
+  const openstackDir = join(mountDir, 'openstack');
+  const userDataPath = join(openstackDir, 'latest/user_data');
   return {
     type: 'cloud-drive',
-    place,
+    place: userDataPath,
     mayAppear: true,
-    whyNot: () => whyNotThere(folder),
-    userData: () => readIfThere(place, limits.textBytes) ?? Buffer.alloc(0),
-    metadata: () => metadataOf(openstack),
+    whyNot: () => whyNotThere(mountDir),
+    userData: () => readIfThere(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
+    metadata: () => readMetadata(openstackDir),
   };
 }
 
-function metadataOf(openstack: string): Metadata {
-  const place = join(openstack, 'latest/meta_data.json');
-  const bytes = readIfThere(place) ?? Buffer.alloc(0);
+function readMetadata(openstackDir: string): Metadata {
+  const metadataPath = join(openstackDir, 'latest/meta_data.json');
+  const bytes = readIfThere(metadataPath) ?? Buffer.alloc(0);
   if (bytes.length === 0) return noMetadata;
-  const machine = parseJson(bytes, place);
-  const keys = Object.values(valueAt(machine, 'public_keys') ?? {});
-  const network = textAt(machine, 'network_config', 'content_path');
+  const document = parseJson(bytes, metadataPath);
+  const keys = Object.values(valueAt(document, 'public_keys') ?? {});
+  const networkConfigPath = textAt(document, 'network_config', 'content_path');
   return {
-    hostname: textAt(machine, 'hostname'),
+    hostname: textAt(document, 'hostname'),
     sshKeys: keys.filter((key) => typeof key === 'string'),
     addresses: {},
     // The path starts with a slash, but is relative to the drive.
     network:
-      network === '' ? undefined : readIfThere(resolveBelow(openstack, network))?.toString('utf8'),
+      networkConfigPath === ''
+        ? undefined
+        : readIfThere(resolveBelow(openstackDir, networkConfigPath))?.toString('utf8'),
   };
 }

@@ -9,7 +9,7 @@ import { openSource } from './open.js';
 import type { SourceChoice } from './open.js';
 import type { Source, Surroundings } from './source.js';
 
-export type Fetched = {
+export type FetchedUserData = {
   readonly source: Source;
   /**
    * Undefined if the user-data could not be read. The error has been logged, and the source's
@@ -21,11 +21,11 @@ export type Fetched = {
 /** Resolves to undefined if no source is available. */
 export async function fetchUserData(
   choices: readonly SourceChoice[],
-  surroundings: Surroundings,
-): Promise<Fetched | undefined> {
-  const { log } = surroundings;
-  const sources = await Promise.all(choices.map((one) => openSource(one, surroundings)));
-  const source = await chooseSource(sources, surroundings);
+  dependencies: Surroundings,
+): Promise<FetchedUserData | undefined> {
+  const { log } = dependencies;
+  const sources = await Promise.all(choices.map((choice) => openSource(choice, dependencies)));
+  const source = await chooseSource(sources, dependencies);
   if (source === undefined) {
     log('No datasources available in time');
     return undefined;
@@ -34,13 +34,13 @@ export async function fetchUserData(
   try {
     return { source, saved: readUserData(await source.userData()) };
   } catch (error) {
-    log(`${whyNoText(error, source)}. Continuing...`);
+    log(`${describeFetchError(error, source)}. Continuing...`);
     return { source, saved: undefined };
   }
 }
 
-function whyNoText(error: unknown, { place }: Source): string {
-  if (error instanceof TextEncodingError) return `${place}: ${error.message}`;
+function describeFetchError(error: unknown, { place: location }: Source): string {
+  if (error instanceof TextEncodingError) return `${location}: ${error.message}`;
   // These messages already include their context.
   if (error instanceof CloudinitError && error.code === 'E_USER_DATA') return error.message;
   return `Failed fetching user-data from datasource: ${errorMessage(error)}`;

@@ -19,14 +19,14 @@ export type Headers = Readonly<Record<string, string>>;
 const timeoutMs = 10_000;
 
 export class Fetcher {
-  readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
+  readonly #dependencies: Pick<Surroundings, 'clock' | 'log'>;
   readonly #http: HttpOptions;
   readonly #attemptsMax: number;
 
-  constructor(surroundings: Pick<Surroundings, 'clock' | 'log' | 'environment' | 'fetchAttempts'>) {
-    const { environment } = surroundings;
-    this.#surroundings = surroundings;
-    this.#attemptsMax = surroundings.fetchAttempts;
+  constructor(dependencies: Pick<Surroundings, 'clock' | 'log' | 'environment' | 'fetchAttempts'>) {
+    const { environment } = dependencies;
+    this.#dependencies = dependencies;
+    this.#attemptsMax = dependencies.fetchAttempts;
     this.#http = {
       dialMap: (host) => host,
       trusted: () => trustedCertificates(environment),
@@ -42,12 +42,14 @@ export class Fetcher {
     headers: Headers = {},
   ): Promise<string | undefined> {
     try {
-      const { status } = await this.#ask(checked(url), headers, limits.textBytes, signal);
-      return isGood(status) ? undefined : `${withoutPassword(url)} returned HTTP status ${status}`;
+      const { status } = await this.#request(validateUrl(url), headers, limits.textBytes, signal);
+      return isSuccess(status)
+        ? undefined
+        : `${withoutPassword(url)} returned HTTP status ${status}`;
     } catch (error) {
       // An oversized response means that the source is available. Waiting would not help, and
       // reading it will report the limit.
-      return exceededLimit(error) === undefined ? errorMessage(error) : undefined;
+      return findTooLargeError(error) === undefined ? errorMessage(error) : undefined;
     }
   }
 
@@ -57,13 +59,13 @@ export class Fetcher {
     headers: Headers = {},
     bytesMax: number = limits.metadataBytes,
   ): Promise<Buffer> {
-    const { clock, log } = this.#surroundings;
-    const target = checked(url);
-    const pauses = backoff({ firstMs: 100, maxMs: 5_000 });
+    const { clock, log } = this.#dependencies;
+    const validUrl = validateUrl(url);
+    const delays = backoff({ firstMs: 100, maxMs: 5_000 });
     for (let attempt = 1; attempt <= this.#attemptsMax; attempt += 1) {
       log(`Fetching data from ${withoutPassword(url)}. Attempt #${attempt}`);
-      const answer = await this.#ask(target, headers, bytesMax).catch((error: unknown) => {
-        const cause = exceededLimit(error);
+      const response = await this.#request(validUrl, headers, bytesMax).catch((error: unknown) => {
+        const cause = findTooLargeError(error);
         if (cause !== undefined) {
           throw new CloudinitError('E_FETCH', `${withoutPassword(url)}: ${cause.message}`, {
             cause,
@@ -72,15 +74,15 @@ export class Fetcher {
         log(`Unable to fetch data: ${errorMessage(error)}`);
         return undefined;
       });
-      const status = answer?.status ?? 0;
-      if (answer !== undefined && isGood(status)) return answer.body;
+      const status = response?.status ?? 0;
+      if (response !== undefined && isSuccess(status)) return response.body;
       if (status >= 400 && status < 500) {
         throw new CloudinitError('E_NOT_FOUND', `Not found. HTTP status code: ${status}`);
       }
-      if (answer !== undefined) log(`Server error. HTTP status code: ${status}`);
-      const pauseMs = pauses.next();
-      log(`Sleeping for ${pauseMs < 1_000 ? `${pauseMs}ms` : `${pauseMs / 1_000}s`}...`);
-      await clock.sleep(pauseMs);
+      if (response !== undefined) log(`Server error. HTTP status code: ${status}`);
+      const delayMs = delays.next();
+      log(`Sleeping for ${delayMs < 1_000 ? `${delayMs}ms` : `${delayMs / 1_000}s`}...`);
+      await clock.sleep(delayMs);
     }
     const message = `Unable to fetch data. Maximum retries reached: ${this.#attemptsMax}`;
     throw new CloudinitError('E_FETCH', `${message} (${withoutPassword(url)})`);
@@ -96,39 +98,50 @@ export class Fetcher {
     }
   }
 
-  async #ask(
+  async #request(
     url: string,
     headers: Headers,
     bytesMax: number,
-    outer?: AbortSignal,
+    callerSignal?: AbortSignal,
   ): Promise<HttpAnswer> {
-    const late = new AbortController();
-    const why = new Error(
+    const timeoutController = new AbortController();
+    const timeoutError = new Error(
       `${withoutPassword(url)} did not respond within ${timeoutMs / 1_000} seconds`,
     );
-    const timer = this.#surroundings.clock.setTimer(timeoutMs, () => late.abort(why));
-    const signal = outer === undefined ? late.signal : AbortSignal.any([late.signal, outer]);
+    const timer = this.#dependencies.clock.setTimer(timeoutMs, () =>
+      timeoutController.abort(timeoutError),
+    );
+    const signal =
+      callerSignal === undefined
+        ? timeoutController.signal
+        : AbortSignal.any([timeoutController.signal, callerSignal]);
     try {
-      const all = { 'User-Agent': 'coreos-cloudinit', ...headers };
-      return await httpExchange(this.#http, { method: 'GET', url, headers: all, signal, bytesMax });
+      const allHeaders = { 'User-Agent': 'coreos-cloudinit', ...headers };
+      return await httpExchange(this.#http, {
+        method: 'GET',
+        url,
+        headers: allHeaders,
+        signal,
+        bytesMax,
+      });
     } catch (error) {
-      throw late.signal.aborted ? why : error;
+      throw timeoutController.signal.aborted ? timeoutError : error;
     } finally {
       timer.cancel();
     }
   }
 }
 
-function exceededLimit(error: unknown): TooLargeError | undefined {
+function findTooLargeError(error: unknown): TooLargeError | undefined {
   return error instanceof Error && error.cause instanceof TooLargeError ? error.cause : undefined;
 }
 
-function isGood(status: number): boolean {
+function isSuccess(status: number): boolean {
   return status >= 200 && status < 300;
 }
 
 /** Returns `url`. Throws a CloudinitError (E_FETCH) unless it is a valid http or https URL. */
-function checked(url: string): string {
+function validateUrl(url: string): string {
   if (url === '') throw new CloudinitError('E_FETCH', 'URL is empty. Skipping.');
   if (/^https?:/i.test(url) && URL.canParse(url)) return url;
   const message = `URL ${withoutPassword(url)} does not have a valid HTTP scheme. Skipping.`;

@@ -32,8 +32,8 @@ export function readIfThere(
  */
 export function whyNotThere(path: string): string | undefined {
   try {
-    const isThere = statSync(path, { throwIfNoEntry: false }) !== undefined;
-    return isThere ? undefined : `${path} does not exist`;
+    const exists = statSync(path, { throwIfNoEntry: false }) !== undefined;
+    return exists ? undefined : `${path} does not exist`;
   } catch {
     return undefined;
   }

@@ -2,31 +2,31 @@
 import { errorMessage } from '@corral/kit';
 
 /** `location` is the file or URL to name in error messages. */
-export function parseJson(bytes: Buffer, place: string): unknown {
+export function parseJson(bytes: Buffer, location: string): unknown {
   try {
     // Some editors begin a file with a byte order mark.
     return JSON.parse(bytes.toString('utf8').replace(/^\ufeff/, '')) as unknown;
   } catch (error) {
-    throw new Error(`${place}: ${errorMessage(error)}`, { cause: error });
+    throw new Error(`${location}: ${errorMessage(error)}`, { cause: error });
   }
 }
 
 export function valueAt(value: unknown, ...path: readonly (string | number)[]): unknown {
   return path.reduce<unknown>(
-    (found, key) =>
-      typeof found === 'object' && found !== null && Object.hasOwn(found, key)
-        ? (found as Readonly<Record<string | number, unknown>>)[key]
+    (current, key) =>
+      typeof current === 'object' && current !== null && Object.hasOwn(current, key)
+        ? (current as Readonly<Record<string | number, unknown>>)[key]
         : undefined,
     value,
   );
 }
 
 export function textAt(value: unknown, ...path: readonly (string | number)[]): string {
-  const found = valueAt(value, ...path);
-  return typeof found === 'string' ? found : '';
+  const result = valueAt(value, ...path);
+  return typeof result === 'string' ? result : '';
 }
 
 export function listAt(value: unknown, ...path: readonly (string | number)[]): readonly unknown[] {
-  const found = valueAt(value, ...path);
-  return Array.isArray(found) ? found : [];
+  const result = valueAt(value, ...path);
+  return Array.isArray(result) ? result : [];
 }

@@ -11,8 +11,8 @@ export function mergeMetadata(
   log: (line: string) => void,
 ): CloudConfig {
   if (hostname !== '' && config.hostname !== '') {
-    const names = `user-data hostname (${config.hostname}) overrides metadata hostname (${hostname})`;
-    log(`Warning: ${names}`);
+    const conflict = `user-data hostname (${config.hostname}) overrides metadata hostname (${hostname})`;
+    log(`Warning: ${conflict}`);
   }
   return {
     ...config,
@@ -29,12 +29,12 @@ export function addressesFrom(
   { addresses }: Pick<Metadata, 'addresses'>,
   environment: Readonly<Record<string, string | undefined>>,
 ): Required<Addresses> {
-  const either = (address: string | undefined, variable: string): string =>
+  const withFallback = (address: string | undefined, variable: string): string =>
     (address ?? '') === '' ? (environment[variable] ?? '') : (address ?? '');
   return {
-    publicIpv4: either(addresses.publicIpv4, 'COREOS_PUBLIC_IPV4'),
-    privateIpv4: either(addresses.privateIpv4, 'COREOS_PRIVATE_IPV4'),
-    publicIpv6: either(addresses.publicIpv6, 'COREOS_PUBLIC_IPV6'),
-    privateIpv6: either(addresses.privateIpv6, 'COREOS_PRIVATE_IPV6'),
+    publicIpv4: withFallback(addresses.publicIpv4, 'COREOS_PUBLIC_IPV4'),
+    privateIpv4: withFallback(addresses.privateIpv4, 'COREOS_PRIVATE_IPV4'),
+    publicIpv6: withFallback(addresses.publicIpv6, 'COREOS_PUBLIC_IPV6'),
+    privateIpv6: withFallback(addresses.privateIpv6, 'COREOS_PRIVATE_IPV6'),
   };
 }

@@ -19,9 +19,9 @@ type Service = {
   readonly metadata: (read: (path: string) => Promise<Buffer>) => Promise<Metadata>;
 };
 
-export function serviceSource(name: ServiceName, given: string, fetcher: Fetcher): Source {
+export function serviceSource(name: ServiceName, rootUrl: string, fetcher: Fetcher): Source {
   const { type, probe, userData, headers = {}, metadata } = services[name];
-  const root = given.endsWith('/') ? given : `${given}/`;
+  const root = rootUrl.endsWith('/') ? rootUrl : `${rootUrl}/`;
   const read = (path: string): Promise<Buffer> => fetcher.getIfThere(root + path, headers);
   return {
     type,
@@ -34,7 +34,7 @@ export function serviceSource(name: ServiceName, given: string, fetcher: Fetcher
 }
 
 const ec2Version = '2009-04-04/';
-const below = `${ec2Version}meta-data`;
+const ec2MetadataPath = `${ec2Version}meta-data`;
 
 /** Amazon EC2 and compatible clouds. (coreos-cloudinit 1.9.3, datasource/metadata/ec2) */
 const ec2: Service = {
@@ -42,28 +42,28 @@ const ec2: Service = {
   probe: ec2Version,
   userData: `${ec2Version}user-data`,
   async metadata(read) {
-    const lines = async (path: string): Promise<readonly string[]> => {
-      const text = (await read(below + path)).toString('utf8').replaceAll('\r\n', '\n');
+    const readLines = async (path: string): Promise<readonly string[]> => {
+      const text = (await read(ec2MetadataPath + path)).toString('utf8').replaceAll('\r\n', '\n');
       return text.replace(/\n$/, '').split('\n');
     };
-    const first = async (path: string): Promise<string> => (await lines(path))[0] ?? '';
+    const readFirstLine = async (path: string): Promise<string> => (await readLines(path))[0] ?? '';
     const sshKeys: string[] = [];
-    for (const line of await lines('/public-keys')) {
+    for (const line of await readLines('/public-keys')) {
       if (line === '') continue;
       const index = line.slice(0, Math.max(0, line.indexOf('=')));
       if (!line.includes('=')) throw new Error(`malformed public key: ${JSON.stringify(line)}`);
-      const key = await first(`/public-keys/${index}/openssh-key`);
+      const key = await readFirstLine(`/public-keys/${index}/openssh-key`);
       if (key !== '') sshKeys.push(key);
     }
-    const [hostname = ''] = (await first('/hostname')).split(' ');
-    const privateIpv4 = parseAddress(await first('/local-ipv4')) ?? '';
-    const publicIpv4 = parseAddress(await first('/public-ipv4')) ?? '';
+    const [hostname = ''] = (await readFirstLine('/hostname')).split(' ');
+    const privateIpv4 = parseAddress(await readFirstLine('/local-ipv4')) ?? '';
+    const publicIpv4 = parseAddress(await readFirstLine('/public-ipv4')) ?? '';
     return { hostname, sshKeys, addresses: { privateIpv4, publicIpv4 }, network: undefined };
   },
 };
 
 const gceVersion = 'computeMetadata/v1/';
-const card = `${gceVersion}instance/network-interfaces/0/`;
+const gceInterfacePath = `${gceVersion}instance/network-interfaces/0/`;
 
 /** Google Compute Engine. (coreos-cloudinit 1.11, datasource/metadata/gce) */
 const gce: Service = {
@@ -72,16 +72,16 @@ const gce: Service = {
   userData: `${gceVersion}instance/attributes/user-data`,
   headers: { 'Metadata-Flavor': 'Google' },
   async metadata(read) {
-    const text = async (path: string): Promise<string> => (await read(path)).toString('utf8');
-    const address = async (path: string): Promise<string> => {
-      const found = await text(path);
-      const parsed = found === '' ? '' : parseAddress(found);
+    const readText = async (path: string): Promise<string> => (await read(path)).toString('utf8');
+    const readAddress = async (path: string): Promise<string> => {
+      const text = await readText(path);
+      const parsed = text === '' ? '' : parseAddress(text);
       if (parsed !== undefined) return parsed;
-      throw new Error(`couldn't parse ${JSON.stringify(found)} as IP address`);
+      throw new Error(`couldn't parse ${JSON.stringify(text)} as IP address`);
     };
-    const publicIpv4 = await address(`${card}access-configs/0/external-ip`);
-    const privateIpv4 = await address(`${card}ip`);
-    const hostname = await text(`${gceVersion}instance/hostname`);
+    const publicIpv4 = await readAddress(`${gceInterfacePath}access-configs/0/external-ip`);
+    const privateIpv4 = await readAddress(`${gceInterfacePath}ip`);
+    const hostname = await readText(`${gceVersion}instance/hostname`);
     return { hostname, sshKeys: [], addresses: { publicIpv4, privateIpv4 }, network: undefined };
   },
 };
@@ -97,16 +97,16 @@ const digitalocean: Service = {
     const bytes = await read(`${digitaloceanVersion}.json`);
     if (bytes.length === 0) return noMetadata;
     const droplet = parseJson(bytes, `${digitaloceanVersion}.json`);
-    const address = (side: string, family: string): string =>
-      parseAddress(textAt(droplet, 'interfaces', side, 0, family, 'ip_address')) ?? '';
+    const getAddress = (scope: string, family: string): string =>
+      parseAddress(textAt(droplet, 'interfaces', scope, 0, family, 'ip_address')) ?? '';
     return {
       hostname: textAt(droplet, 'hostname'),
       sshKeys: listAt(droplet, 'public_keys').filter((key) => typeof key === 'string'),
       addresses: {
-        publicIpv4: address('public', 'ipv4'),
-        publicIpv6: address('public', 'ipv6'),
-        privateIpv4: address('private', 'ipv4'),
-        privateIpv6: address('private', 'ipv6'),
+        publicIpv4: getAddress('public', 'ipv4'),
+        publicIpv6: getAddress('public', 'ipv6'),
+        privateIpv4: getAddress('private', 'ipv4'),
+        privateIpv6: getAddress('private', 'ipv6'),
       },
       network: droplet,
     };
@@ -121,26 +121,26 @@ const packet: Service = {
   async metadata(read) {
     const bytes = await read('metadata');
     if (bytes.length === 0) return noMetadata;
-    const machine = parseJson(bytes, 'metadata');
+    const document = parseJson(bytes, 'metadata');
     return {
-      hostname: textAt(machine, 'hostname'),
-      sshKeys: listAt(machine, 'ssh_keys').filter((key) => typeof key === 'string'),
-      addresses: addressesOf(listAt(machine, 'network', 'addresses')),
-      network: machine,
+      hostname: textAt(document, 'hostname'),
+      sshKeys: listAt(document, 'ssh_keys').filter((key) => typeof key === 'string'),
+      addresses: parsePacketAddresses(listAt(document, 'network', 'addresses')),
+      network: document,
     };
   },
 };
 
 /** If there are several addresses of one kind, the last one wins. */
-function addressesOf(all: readonly unknown[]): Addresses {
-  const found: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
-  for (const one of all) {
-    const address = parseAddress(textAt(one, 'address')) ?? '';
-    if (valueAt(one, 'address_family') !== 4) found.publicIpv6 = address;
-    else if (valueAt(one, 'public') === true) found.publicIpv4 = address;
-    else found.privateIpv4 = address;
+function parsePacketAddresses(entries: readonly unknown[]): Addresses {
+  const addresses: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
+  for (const entry of entries) {
+    const address = parseAddress(textAt(entry, 'address')) ?? '';
+    if (valueAt(entry, 'address_family') !== 4) addresses.publicIpv6 = address;
+    else if (valueAt(entry, 'public') === true) addresses.publicIpv4 = address;
+    else addresses.privateIpv4 = address;
   }
-  return found;
+  return addresses;
 }
 
 const services = { ec2, gce, digitalocean, packet };

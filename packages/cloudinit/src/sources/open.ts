@@ -25,44 +25,44 @@ export type SourceChoice = {
 
 export async function openSource(
   { flag, value }: SourceChoice,
-  surroundings: Surroundings,
+  dependencies: Surroundings,
 ): Promise<Source> {
-  const { root, run } = surroundings;
+  const { root, run } = dependencies;
   const productFile = join(root, 'sys/class/dmi/id/product_name');
-  const fetcher = async (): Promise<Fetcher> =>
-    new (await import('./fetcher.js')).Fetcher(surroundings);
-  const plain = () => import('./plain.js');
-  const service = async (name: ServiceName): Promise<Source> =>
-    (await import('./metadata-service.js')).serviceSource(name, value, await fetcher());
+  const createFetcher = async (): Promise<Fetcher> =>
+    new (await import('./fetcher.js')).Fetcher(dependencies);
+  const importSimpleSources = () => import('./plain.js');
+  const openService = async (name: ServiceName): Promise<Source> =>
+    (await import('./metadata-service.js')).serviceSource(name, value, await createFetcher());
   switch (flag) {
     case 'from-file':
-      return (await plain()).fileSource(value);
+      return (await importSimpleSources()).fileSource(value);
     case 'from-url':
-      return (await plain()).urlSource(value, await fetcher());
+      return (await importSimpleSources()).urlSource(value, await createFetcher());
     case 'from-configdrive':
       return (await import('./config-drive.js')).configDriveSource(value);
     case 'from-ec2-metadata':
-      return service('ec2');
+      return openService('ec2');
     case 'from-gce-metadata':
-      return service('gce');
+      return openService('gce');
     case 'from-cloudsigma-metadata':
-      return (await plain()).cloudsigmaSource(productFile);
+      return (await importSimpleSources()).cloudsigmaSource(productFile);
     case 'from-digitalocean-metadata':
-      return service('digitalocean');
+      return openService('digitalocean');
     case 'from-waagent':
       return (await import('./waagent.js')).waagentSource(value);
     case 'from-packet-metadata':
-      return service('packet');
+      return openService('packet');
     case 'from-proc-cmdline':
-      return (await plain()).procCmdlineSource(
+      return (await importSimpleSources()).procCmdlineSource(
         join(root, 'proc/cmdline'),
-        await fetcher(),
-        surroundings,
+        await createFetcher(),
+        dependencies,
       );
     case 'from-vmware-guestinfo':
-      return (await import('./vmware.js')).guestinfoSource(productFile, run, await fetcher());
+      return (await import('./vmware.js')).guestinfoSource(productFile, run, await createFetcher());
     case 'from-vmware-ovf-env':
-      return (await import('./vmware.js')).ovfSource(value, await fetcher());
+      return (await import('./vmware.js')).ovfSource(value, await createFetcher());
     default:
       return flag satisfies never;
   }

@@ -26,33 +26,33 @@ export function urlSource(url: string, fetcher: Fetcher): Source {
 }
 
 /** The kernel parameter that holds the URL. (coreos-cloudinit 1.9.3, datasource/proc_cmdline) */
-const key = 'cloud-config-url';
+const urlParameter = 'cloud-config-url';
 
 export function procCmdlineSource(
   file: string,
   fetcher: Fetcher,
   { log }: Pick<Surroundings, 'log'>,
 ): Source {
-  const url = urlOnCommandLine(readIfThere(file)?.toString('utf8') ?? '', log);
+  const url = findUrlParameter(readIfThere(file)?.toString('utf8') ?? '', log);
   return {
     type: 'proc-cmdline',
     place: withoutPassword(url),
     mayAppear: false,
     // The URL is not contacted until the user-data is fetched.
-    whyNot: () => (url === '' ? `there is no ${key}=URL in ${file}` : undefined),
+    whyNot: () => (url === '' ? `there is no ${urlParameter}=URL in ${file}` : undefined),
     userData: () => fetcher.get(url, {}, limits.textBytes),
   };
 }
 
 /** Returns the value of the last cloud-config-url parameter, or '' if there is none. */
-function urlOnCommandLine(text: string, log: (line: string) => void): string {
+function findUrlParameter(text: string, log: (line: string) => void): string {
   let url = '';
-  for (const word of text.trim().split(' ')) {
-    const equals = word.indexOf('=');
-    const name = equals < 0 ? word : word.slice(0, equals);
-    if (name.replaceAll('_', '-') !== key) continue;
-    if (equals < 0) log(`Found ${key} in /proc/cmdline with no value, ignoring.`);
-    else url = word.slice(equals + 1);
+  for (const arg of text.trim().split(' ')) {
+    const equalsIndex = arg.indexOf('=');
+    const name = equalsIndex < 0 ? arg : arg.slice(0, equalsIndex);
+    if (name.replaceAll('_', '-') !== urlParameter) continue;
+    if (equalsIndex < 0) log(`Found ${urlParameter} in /proc/cmdline with no value, ignoring.`);
+    else url = arg.slice(equalsIndex + 1);
   }
   return url;
 }

@@ -6,26 +6,29 @@ export function proxyFrom(
   environment: Readonly<Record<string, string | undefined>>,
 ): (target: URL) => string | undefined {
   // An empty variable counts as unset.
-  const read = (name: string): string =>
-    [name, name.toLowerCase()].map((one) => environment[one] ?? '').find((one) => one !== '') ?? '';
-  const exceptions = read('NO_PROXY')
+  const readVariable = (name: string): string =>
+    [name, name.toLowerCase()]
+      .map((candidate) => environment[candidate] ?? '')
+      .find((candidate) => candidate !== '') ?? '';
+  const noProxyEntries = readVariable('NO_PROXY')
     .split(',')
-    .map((one) => one.trim().toLowerCase());
+    .map((entry) => entry.trim().toLowerCase());
   return (target) => {
-    const proxy = read(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
+    const proxy = readVariable(target.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
     const host = unbracketed(target.hostname).toLowerCase();
     // Loopback addresses never use a proxy.
-    const isHere = host === 'localhost' || host === '::1' || host.startsWith('127.');
+    const isLoopback = host === 'localhost' || host === '::1' || host.startsWith('127.');
     const port = target.port === '' ? (target.protocol === 'https:' ? '443' : '80') : target.port;
-    const isDirect = isHere || exceptions.some((one) => covers(one, host, port));
+    const isDirect =
+      isLoopback || noProxyEntries.some((entry) => matchesNoProxy(entry, host, port));
     return proxy === '' || isDirect ? undefined : proxy;
   };
 }
 
 /** An entry such as `example.com` also matches its subdomains, and `*` matches every host. */
-function covers(exception: string, host: string, port: string): boolean {
-  if (exception === '' || exception === '*') return exception === '*';
-  const [, name = exception, onlyPort = port] = /^(.*[^:]):(\d+)$/.exec(exception) ?? [];
+function matchesNoProxy(entry: string, host: string, port: string): boolean {
+  if (entry === '' || entry === '*') return entry === '*';
+  const [, name = entry, entryPort = port] = /^(.*[^:]):(\d+)$/.exec(entry) ?? [];
   const domain = unbracketed(name).replace(/^\.+/, '');
-  return onlyPort === port && (host === domain || host.endsWith(`.${domain}`));
+  return entryPort === port && (host === domain || host.endsWith(`.${domain}`));
 }

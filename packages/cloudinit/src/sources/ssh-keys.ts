@@ -7,15 +7,15 @@ import { parseJson, textAt } from './json.js';
 import type { Surroundings } from './source.js';
 
 export async function fetchKeys(
-  from: KeySource,
-  surroundings: Surroundings,
+  source: KeySource,
+  dependencies: Surroundings,
 ): Promise<readonly string[]> {
   const url =
-    from.kind === 'url'
-      ? from.url
-      : `${surroundings.githubApi}users/${encodeURIComponent(from.user)}/keys`;
-  const place = withoutPassword(url);
-  const list = parseJson(await new Fetcher(surroundings).get(url), place);
-  if (!Array.isArray(list)) throw new Error(`${place}: the response is not a list of keys`);
-  return list.map((one) => textAt(one, 'key')).filter((key) => key !== '');
+    source.kind === 'url'
+      ? source.url
+      : `${dependencies.githubApi}users/${encodeURIComponent(source.user)}/keys`;
+  const displayUrl = withoutPassword(url);
+  const list = parseJson(await new Fetcher(dependencies).get(url), displayUrl);
+  if (!Array.isArray(list)) throw new Error(`${displayUrl}: the response is not a list of keys`);
+  return list.map((entry) => textAt(entry, 'key')).filter((key) => key !== '');
 }

@@ -13,14 +13,14 @@ import type { Metadata, Source } from './source.js';
 import { elementsAt, parseXml } from './xml.js';
 
 /** Reads a key, given without its `guestinfo.` prefix. Resolves to '' if the key is not set. */
-type Read = (key: string) => Promise<string>;
+type KeyReader = (key: string) => Promise<string>;
 
 /** Reads the keys from an OVF environment file. */
 export function ovfSource(file: string, fetcher: Fetcher): Source {
-  const read = (): Read => {
+  const createReader = (): KeyReader => {
     const bytes = readIfThere(file) ?? Buffer.alloc(0);
     try {
-      return readerOf(decodeText(bytes));
+      return createOvfReader(decodeText(bytes));
     } catch (error) {
       throw new Error(`${file}: ${errorMessage(error)}`, { cause: error });
     }
@@ -30,13 +30,13 @@ export function ovfSource(file: string, fetcher: Fetcher): Source {
     place: file,
     mayAppear: false,
     whyNot: () => whyNotThere(file),
-    userData: () => userDataFrom(read(), fetcher),
-    metadata: () => metadataFrom(read()),
+    userData: () => readVmwareUserData(createReader(), fetcher),
+    metadata: () => readVmwareMetadata(createReader()),
   };
 }
 
-const asker = 'vmware-rpctool';
-const instead =
+const rpcTool = 'vmware-rpctool';
+const alternativesHint =
   'pass an OVF environment with -from-vmware-ovf-env=FILE, or a file with -from-file=FILE';
 
 /**
@@ -44,13 +44,13 @@ const instead =
  * VMware's own tool does it.
  */
 export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher): Source {
-  const ask: Read = async (key) => {
-    const { code, output } = await run(asker, [`info-get guestinfo.${key}`]);
+  const queryGuestinfo: KeyReader = async (key) => {
+    const { code, output } = await run(rpcTool, [`info-get guestinfo.${key}`]);
     return code === 0 ? output.replace(/\n$/, '') : '';
   };
-  const read = async (): Promise<Read> => {
-    const environment = await ask('ovfEnv');
-    return environment === '' ? ask : readerOf(environment);
+  const createReader = async (): Promise<KeyReader> => {
+    const ovfEnvironment = await queryGuestinfo('ovfEnv');
+    return ovfEnvironment === '' ? queryGuestinfo : createOvfReader(ovfEnvironment);
   };
   return {
     type: 'vmware',
@@ -58,17 +58,20 @@ export function guestinfoSource(productFile: string, run: Run, fetcher: Fetcher)
     mayAppear: false,
     async whyNot() {
       const product = readIfThere(productFile)?.toString('utf8') ?? '';
-      if (!product.startsWith('VMware')) return `this machine is not a VMware guest; ${instead}`;
-      const { code } = await run(asker, ['info-get guestinfo.ovfEnv']);
-      return code === 127 ? `it needs ${asker} from open-vm-tools; ${instead}` : undefined;
+      if (!product.startsWith('VMware'))
+        return `this machine is not a VMware guest; ${alternativesHint}`;
+      const { code } = await run(rpcTool, ['info-get guestinfo.ovfEnv']);
+      return code === 127
+        ? `it needs ${rpcTool} from open-vm-tools; ${alternativesHint}`
+        : undefined;
     },
-    userData: async () => userDataFrom(await read(), fetcher),
-    metadata: async () => metadataFrom(await read()),
+    userData: async () => readVmwareUserData(await createReader(), fetcher),
+    metadata: async () => readVmwareMetadata(await createReader()),
   };
 }
 
-function readerOf(environment: string): Read {
-  const properties = elementsAt(parseXml(environment), 'PropertySection', 'Property');
+function createOvfReader(ovfEnvironment: string): KeyReader {
+  const properties = elementsAt(parseXml(ovfEnvironment), 'PropertySection', 'Property');
   const values = new Map(
     properties.map(({ attributes }) => [
       attributes.get('key') ?? '',
@@ -78,42 +81,42 @@ function readerOf(environment: string): Read {
   return (key) => Promise.resolve(values.get(`guestinfo.${key}`) ?? '');
 }
 
-async function userDataFrom(read: Read, fetcher: Fetcher): Promise<Buffer> {
+async function readVmwareUserData(read: KeyReader, fetcher: Fetcher): Promise<Buffer> {
   const data = await read('coreos.config.data');
   const url = data === '' ? await read('coreos.config.url') : '';
   const bytes = url === '' ? Buffer.from(data) : await fetcher.get(url);
   const encoding = await read('coreos.config.data.encoding');
-  const complaint = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
-  const decoded = decodeContent(bytes, encoding, limits.textBytes, complaint);
+  const tooLargeMessage = `it unpacks to more than ${inMebibytes(limits.textBytes)}`;
+  const decoded = decodeContent(bytes, encoding, limits.textBytes, tooLargeMessage);
   if (decoded.ok) return decoded.bytes;
   throw new Error(decoded.reason);
 }
 
-async function metadataFrom(read: Read): Promise<Metadata> {
+async function readVmwareMetadata(read: KeyReader): Promise<Metadata> {
   const network = new Map<string, string>();
-  const save = async (key: string): Promise<boolean> => {
+  const copyKey = async (key: string): Promise<boolean> => {
     const value = await read(key);
     if (value !== '') network.set(key, value);
     return value !== '';
   };
-  const count = async (isThere: (index: number) => Promise<boolean>): Promise<void> => {
+  const forEachIndex = async (visit: (index: number) => Promise<boolean>): Promise<void> => {
     let index = 0;
-    while (await isThere(index)) index += 1;
+    while (await visit(index)) index += 1;
   };
-  await count((n) => save(`dns.server.${n}`));
-  await count((n) => save(`dns.domain.${n}`));
+  await forEachIndex((n) => copyKey(`dns.server.${n}`));
+  await forEachIndex((n) => copyKey(`dns.domain.${n}`));
   const addresses: { -readonly [Name in keyof Addresses]: Addresses[Name] } = {};
-  await count(async (n) => {
-    const card = `interface.${n}`;
-    const facts = [
-      await save(`${card}.name`),
-      await save(`${card}.mac`),
-      await save(`${card}.dhcp`),
+  await forEachIndex(async (n) => {
+    const interfaceKey = `interface.${n}`;
+    const interfaceKeysSet = [
+      await copyKey(`${interfaceKey}.name`),
+      await copyKey(`${interfaceKey}.mac`),
+      await copyKey(`${interfaceKey}.dhcp`),
     ];
-    const role = await read(`${card}.role`);
-    await count(async (m) => {
-      const key = `${card}.ip.${m}.address`;
-      if (!(await save(key))) return false;
+    const role = await read(`${interfaceKey}.role`);
+    await forEachIndex(async (m) => {
+      const key = `${interfaceKey}.ip.${m}.address`;
+      if (!(await copyKey(key))) return false;
       const text = network.get(key) ?? '';
       const [address] = parseCidr(text)?.address.split('/') ?? [];
       if (address === undefined) throw new Error(`invalid CIDR address: ${text}`);
@@ -122,12 +125,15 @@ async function metadataFrom(read: Read): Promise<Metadata> {
       else if (role !== '') throw new Error(`unrecognized role: ${JSON.stringify(role)}`);
       return true;
     });
-    await count(async (m) => {
-      const route = `${card}.route.${m}`;
-      const ends = [await save(`${route}.gateway`), await save(`${route}.destination`)];
-      return ends.includes(true);
+    await forEachIndex(async (m) => {
+      const route = `${interfaceKey}.route.${m}`;
+      const routeKeysSet = [
+        await copyKey(`${route}.gateway`),
+        await copyKey(`${route}.destination`),
+      ];
+      return routeKeysSet.includes(true);
     });
-    return facts.includes(true);
+    return interfaceKeysSet.includes(true);
   });
   const hostname = await read('hostname');
   return { hostname, sshKeys: [], addresses, network: Object.fromEntries(network) };

@@ -9,32 +9,33 @@ import { noMetadata } from './source.js';
 import type { Metadata, Source } from './source.js';
 import { elementsAt, parseXml } from './xml.js';
 
-export function waagentSource(folder: string): Source {
-  const place = join(folder, 'CustomData');
+export function waagentSource(agentDir: string): Source {
+  const userDataPath = join(agentDir, 'CustomData');
   return {
     type: 'waagent',
-    place,
+    place: userDataPath,
     mayAppear: true,
-    whyNot: () => whyNotThere(join(folder, 'provisioned')),
-    userData: () => readIfThere(place, limits.textBytes) ?? Buffer.alloc(0),
-    metadata: () => metadataOf(join(folder, 'SharedConfig.xml')),
+    whyNot: () => whyNotThere(join(agentDir, 'provisioned')),
+    userData: () => readIfThere(userDataPath, limits.textBytes) ?? Buffer.alloc(0),
+    metadata: () => readMetadata(join(agentDir, 'SharedConfig.xml')),
   };
 }
 
-function metadataOf(place: string): Metadata {
-  const bytes = readIfThere(place);
+function readMetadata(configPath: string): Metadata {
+  const bytes = readIfThere(configPath);
   if (bytes === undefined) return noMetadata;
   try {
-    const shared = parseXml(decodeText(bytes));
-    const own = elementsAt(shared, 'Incarnation')[0]?.attributes.get('instance');
-    const instance = elementsAt(shared, 'Instances', 'Instance').find(
-      ({ attributes }) => attributes.get('id') === own,
+    const sharedConfig = parseXml(decodeText(bytes));
+    const instanceId = elementsAt(sharedConfig, 'Incarnation')[0]?.attributes.get('instance');
+    const instance = elementsAt(sharedConfig, 'Instances', 'Instance').find(
+      ({ attributes }) => attributes.get('id') === instanceId,
     );
     if (instance === undefined) return noMetadata;
     const hosts = elementsAt(instance, 'InputEndpoints', 'Endpoint').flatMap(({ attributes }) => {
-      const balanced = attributes.get('loadBalancedPublicAddress') ?? '';
-      const [, bracketed, plain] = /^(?:\[([^\]]*)\]|([^:]*)):[^:]*$/.exec(balanced) ?? [];
-      return bracketed ?? plain ?? [];
+      const publicAddress = attributes.get('loadBalancedPublicAddress') ?? '';
+      const [, bracketed, unbracketed] =
+        /^(?:\[([^\]]*)\]|([^:]*)):[^:]*$/.exec(publicAddress) ?? [];
+      return bracketed ?? unbracketed ?? [];
     });
     const addresses = {
       privateIpv4: parseAddress(instance.attributes.get('address') ?? '') ?? '',
@@ -42,6 +43,6 @@ function metadataOf(place: string): Metadata {
     };
     return { ...noMetadata, addresses };
   } catch (error) {
-    throw new Error(`${place}: ${errorMessage(error)}`, { cause: error });
+    throw new Error(`${configPath}: ${errorMessage(error)}`, { cause: error });
   }
 }

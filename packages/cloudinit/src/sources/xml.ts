@@ -7,62 +7,68 @@ export type XmlElement = {
   readonly children: readonly XmlElement[];
 };
 
-const name = String.raw`[^\s/>=<"']+`;
-const attribute = String.raw`\s+(${name})\s*=\s*("[^"<]*"|'[^'<]*')`;
-const skipped = /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<\?[^]*?\?>|<![A-Z][^>]*>/y;
-const tag = new RegExp(`<(/?)(${name})((?:${attribute})*)\\s*(/?)>`, 'y');
+const namePattern = String.raw`[^\s/>=<"']+`;
+const attributePattern = String.raw`\s+(${namePattern})\s*=\s*("[^"<]*"|'[^'<]*')`;
+const ignoredMarkupPattern = /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<\?[^]*?\?>|<![A-Z][^>]*>/y;
+const tagPattern = new RegExp(`<(/?)(${namePattern})((?:${attributePattern})*)\\s*(/?)>`, 'y');
 
 /** Returns the root element. Throws an error with the line number if the XML is malformed. */
 export function parseXml(text: string): XmlElement {
   const root = { name: '', attributes: new Map<string, string>(), children: [] as XmlElement[] };
-  const open: { readonly name: string; readonly children: XmlElement[] }[] = [root];
-  for (let at = text.indexOf('<'); at >= 0; at = text.indexOf('<', at)) {
-    skipped.lastIndex = at;
-    tag.lastIndex = at;
-    if (skipped.test(text)) {
-      at = skipped.lastIndex;
+  const openElements: { readonly name: string; readonly children: XmlElement[] }[] = [root];
+  for (let offset = text.indexOf('<'); offset >= 0; offset = text.indexOf('<', offset)) {
+    ignoredMarkupPattern.lastIndex = offset;
+    tagPattern.lastIndex = offset;
+    if (ignoredMarkupPattern.test(text)) {
+      offset = ignoredMarkupPattern.lastIndex;
       continue;
     }
-    const [found, end, written = '', attributes = '', , , isEmpty] = tag.exec(text) ?? [];
-    const inner = open.at(-1);
-    if (found === undefined || inner === undefined) throw broken(text, at);
-    at += found.length;
-    if (end === '/') {
-      if (inner.name !== written || open.length === 1) throw broken(text, at - found.length);
-      open.pop();
+    const [tagText, closingSlash, qualifiedName = '', attributes = '', , , selfClosingSlash] =
+      tagPattern.exec(text) ?? [];
+    const parent = openElements.at(-1);
+    if (tagText === undefined || parent === undefined) throw syntaxError(text, offset);
+    offset += tagText.length;
+    if (closingSlash === '/') {
+      if (parent.name !== qualifiedName || openElements.length === 1)
+        throw syntaxError(text, offset - tagText.length);
+      openElements.pop();
       continue;
     }
     const element = {
-      name: localName(written),
+      name: localName(qualifiedName),
       attributes: readAttributes(attributes),
       children: [],
     };
-    inner.children.push(element);
-    if (isEmpty !== '/') open.push({ name: written, children: element.children });
+    parent.children.push(element);
+    if (selfClosingSlash !== '/')
+      openElements.push({ name: qualifiedName, children: element.children });
   }
-  const [first] = root.children;
-  if (first === undefined || open.length > 1) throw broken(text, text.length);
-  return first;
+  const [rootElement] = root.children;
+  if (rootElement === undefined || openElements.length > 1) throw syntaxError(text, text.length);
+  return rootElement;
 }
 
 /** Returns the descendants at the given path of element names. */
 export function elementsAt(element: XmlElement, ...path: readonly string[]): readonly XmlElement[] {
   return path.reduce<readonly XmlElement[]>(
-    (found, wanted) =>
-      found.flatMap(({ children }) => children.filter((one) => one.name === wanted)),
+    (matches, childName) =>
+      matches.flatMap(({ children }) => children.filter((child) => child.name === childName)),
     [element],
   );
 }
 
 function readAttributes(text: string): ReadonlyMap<string, string> {
-  const pairs = [...text.matchAll(new RegExp(attribute, 'g'))];
+  const pairs = [...text.matchAll(new RegExp(attributePattern, 'g'))];
   return new Map(
-    pairs.map(([, written = '', value = '']) => [localName(written), plain(value.slice(1, -1))]),
+    pairs.map(([, qualifiedName = '', value = '']) => [
+      localName(qualifiedName),
+      decodeEntities(value.slice(1, -1)),
+    ]),
   );
 }
 
-function localName(written: string): string {
-  return written.slice(written.indexOf(':') + 1);
+function localName(qualifiedName: string): string {
+  return qualifiedName.slice(qualifiedName.indexOf(':') + 1);
 }
 
 const entities: Readonly<Record<string, string>> = {
@@ -73,15 +79,15 @@ const entities: Readonly<Record<string, string>> = {
   apos: "'",
 };
 
-function plain(text: string): string {
-  return text.replace(/&(?:#(\d{1,7})|#x([0-9a-f]{1,6})|(\w+));/gi, (whole, ...found) => {
-    const [decimal, hex, word] = found as (string | undefined)[];
-    if (word !== undefined) return entities[word] ?? whole;
+function decodeEntities(text: string): string {
+  return text.replace(/&(?:#(\d{1,7})|#x([0-9a-f]{1,6})|(\w+));/gi, (match, ...groups) => {
+    const [decimal, hex, entityName] = groups as (string | undefined)[];
+    if (entityName !== undefined) return entities[entityName] ?? match;
     const code = decimal === undefined ? parseInt(hex ?? '', 16) : Number(decimal);
-    return code <= 0x10ffff ? String.fromCodePoint(code) : whole;
+    return code <= 0x10ffff ? String.fromCodePoint(code) : match;
   });
 }
 
-function broken(text: string, at: number): Error {
-  return new Error(`line ${text.slice(0, at).split('\n').length}: the XML is not well-formed`);
+function syntaxError(text: string, offset: number): Error {
+  return new Error(`line ${text.slice(0, offset).split('\n').length}: the XML is not well-formed`);
 }

@@ -4,24 +4,25 @@ import { expect, it } from 'vitest';
 import { changedLines } from '../../src/explain/changed-lines.js';
 
 /** Applies hunks like patch(1). Throws if a context or removed line does not match `before`. */
-function patched(before: readonly string[], hunks: readonly string[]): readonly string[] {
+function applyHunks(before: readonly string[], hunks: readonly string[]): readonly string[] {
   const after: string[] = [];
-  let at = 0;
+  let index = 0;
   for (const line of hunks) {
-    const [, from, count = '1', to] = /^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,\d+)? @@$/.exec(line) ?? [];
-    if (from !== undefined) {
-      const next = Number(from) - (count === '0' ? 0 : 1);
-      after.push(...before.slice(at, next));
-      at = next;
-      expect(after.length + (line.endsWith(',0 @@') ? 0 : 1)).toBe(Number(to));
+    const [, oldStart, count = '1', newStart] =
+      /^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,\d+)? @@$/.exec(line) ?? [];
+    if (oldStart !== undefined) {
+      const hunkStart = Number(oldStart) - (count === '0' ? 0 : 1);
+      after.push(...before.slice(index, hunkStart));
+      index = hunkStart;
+      expect(after.length + (line.endsWith(',0 @@') ? 0 : 1)).toBe(Number(newStart));
     } else if (line.startsWith('+')) after.push(line.slice(1));
     else {
-      expect(before[at]).toBe(line.slice(1));
-      at += 1;
+      expect(before[index]).toBe(line.slice(1));
+      index += 1;
       if (line.startsWith(' ')) after.push(line.slice(1));
     }
   }
-  return [...after, ...before.slice(at)];
+  return [...after, ...before.slice(index)];
 }
 
 it('produces hunks that transform any text into any other', () => {
@@ -29,7 +30,7 @@ it('produces hunks that transform any text into any other', () => {
   fc.assert(
     fc.property(text, text, (before, after) => {
       const hunks = changedLines(before, after);
-      expect(patched(before, hunks)).toEqual(after);
+      expect(applyHunks(before, hunks)).toEqual(after);
       expect(hunks.length === 0).toBe(
         before.join('\n') === after.join('\n') && before.length === after.length,
       );
@@ -42,5 +43,5 @@ it('produces valid hunks for texts that are too long for the LCS table', () => {
   const before = Array.from({ length: 3000 }, (_, i) => `a${i}`);
   const after = ['first', ...before.map((line, i) => (i % 2 === 0 ? line : `b${i}`))];
 
-  expect(patched(before, changedLines(before, after))).toEqual(after);
+  expect(applyHunks(before, changedLines(before, after))).toEqual(after);
 });

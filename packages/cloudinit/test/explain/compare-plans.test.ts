@@ -8,7 +8,7 @@ function compare(before: string, after: string, secrets = false): readonly PlanC
   return comparePlans(planBody(before), planBody(after), { secrets });
 }
 
-const short = (changes: readonly PlanChange[]): readonly string[] =>
+const summarize = (changes: readonly PlanChange[]): readonly string[] =>
   changes.map(({ change, kind, subject }) => `${change} ${kind} ${subject}`.trimEnd());
 
 describe('equivalent configs', () => {
@@ -44,7 +44,7 @@ coreos:
 `;
     const changes = compare(before, after);
 
-    expect(short(changes)).toEqual([
+    expect(summarize(changes)).toEqual([
       'changed hostname',
       'removed user ann',
       'changed user bob',
@@ -60,9 +60,12 @@ coreos:
   });
 
   it('includes a unified diff of a changed file', () => {
-    const file = (content: string): string =>
+    const configWithFile = (content: string): string =>
       `write_files: [{path: /a, content: ${JSON.stringify(content)}}]\n`;
-    const [change] = compare(file('1\n2\n3\n4\n5\n6\n'), file('1\n2\n3\n4\nfive\n6'));
+    const [change] = compare(
+      configWithFile('1\n2\n3\n4\n5\n6\n'),
+      configWithFile('1\n2\n3\n4\nfive\n6'),
+    );
 
     expect(change?.lines).toEqual([
       '@@ -2,5 +2,5 @@',
@@ -78,21 +81,21 @@ coreos:
 });
 
 describe('secrets', () => {
-  const key = (letter: string): string =>
+  const privateKey = (letter: string): string =>
     `-----BEGIN RSA PRIVATE KEY-----\\n${letter.repeat(20)}\\n-----END RSA PRIVATE KEY-----\\n`;
-  const body = (letter: string): string => `users:
+  const configWithSecrets = (letter: string): string => `users:
   - {name: core, passwd: $6$salt$${letter.repeat(20)}}
 write_files:
-  - {path: /key.pem, content: "${key(letter)}"}
+  - {path: /key.pem, content: "${privateKey(letter)}"}
   - {path: /run.sh, content: "curl -H 'Authorization: Bearer ${letter.repeat(20)}' x\\nDB_PASSWORD=${letter.repeat(20)}\\n"}
   - {path: /own, permissions: "0600", content: ${letter.repeat(20)}}
 coreos: {fleet: {etcd-password: ${letter.repeat(20)}}}
 `;
 
   it('detects changed secrets without revealing them', () => {
-    const changes = compare(body('a'), body('b'));
+    const changes = compare(configWithSecrets('a'), configWithSecrets('b'));
 
-    expect(short(changes)).toEqual([
+    expect(summarize(changes)).toEqual([
       'changed user core',
       'changed file /key.pem',
       'changed file /run.sh',
@@ -103,6 +106,9 @@ coreos: {fleet: {etcd-password: ${letter.repeat(20)}}}
   });
 
   it('reveals secrets if the secrets option is set', () => {
-    expect(JSON.stringify(compare(body('a'), body('b'), true)).match(/a{20}/g)?.length).toBe(6);
+    expect(
+      JSON.stringify(compare(configWithSecrets('a'), configWithSecrets('b'), true)).match(/a{20}/g)
+        ?.length,
+    ).toBe(6);
   });
 });

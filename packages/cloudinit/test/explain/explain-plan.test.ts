@@ -10,8 +10,8 @@ function explain(body: string): readonly ExplainedStep[] {
   return explainPlan(readBody(body).config, {});
 }
 
-function told(body: string): readonly string[] {
-  return explain(body).map(({ line, words }) => `${line ?? '-'} ${words}`);
+function describeSteps(body: string): readonly string[] {
+  return explain(body).map(({ line, words: description }) => `${line ?? '-'} ${description}`);
 }
 
 it('explains a very long setting without hanging', () => {
@@ -39,7 +39,7 @@ users:
 ssh_authorized_keys: ["${key}"]
 `;
 
-    expect(told(body)).toEqual([
+    expect(describeSteps(body)).toEqual([
       '2 sets the host name to n1',
       '4 creates user ann: with a password; in groups wheel, docker',
       '4 authorizes 2 SSH keys for ann: ann@desk, ann@lab; 1 of the lines is not valid',
@@ -62,7 +62,7 @@ coreos:
 `;
     const steps = explain(body);
 
-    expect(told(body)).toEqual([
+    expect(describeSteps(body)).toEqual([
       '3 writes /etc/motd',
       '8 sets GROUP=beta in /etc/coreos/update.conf',
       '4 maps the host name to 127.0.0.1 in /etc/hosts',
@@ -98,7 +98,7 @@ coreos:
     - {name: a/b.service, command: start}
 `;
 
-    expect(told(body)).toEqual([
+    expect(describeSteps(body)).toEqual([
       '4 writes unit web.service',
       '4 enables web.service, which has no effect: it has no [Install] section',
       '14 adds drop-in 10-a.conf to job.service',
@@ -115,12 +115,12 @@ it('escapes control characters in descriptions, and keeps file content out of th
   const { config } = readBody(
     'hostname: "a\\e[31m\\nb"\nwrite_files: [{path: "/\\u202ea", content: secret}]\n',
   );
-  const written = explainWritten(config, {});
+  const stepsWithContent = explainWritten(config, {});
 
-  expect(written.map(({ step }) => step.words)).toEqual([
+  expect(stepsWithContent.map(({ step }) => step.words)).toEqual([
     String.raw`sets the host name to a\u001b[31m\u000ab`,
     String.raw`writes /\u202ea`,
   ]);
-  expect(written[1]?.bytes?.toString()).toBe('secret');
-  expect(JSON.stringify(written.map(({ step }) => step))).not.toContain('secret');
+  expect(stepsWithContent[1]?.bytes?.toString()).toBe('secret');
+  expect(JSON.stringify(stepsWithContent.map(({ step }) => step))).not.toContain('secret');
 });

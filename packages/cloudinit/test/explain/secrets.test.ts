@@ -6,11 +6,11 @@ it.each([
   ['ExecStart=/bin/db --db-password=hunter7 -v', 'hunter7', '-v'],
   ['Environment=DB_PASSWORD=hunter7 A=b', 'hunter7', 'A=b'],
   ['curl http://me:hunter7@db/x', 'hunter7', '@db/x'],
-])('hides only the secret in %s', (line, secret, rest) => {
-  const shown = hideSecrets(line);
+])('hides only the secret in %s', (line, secret, preserved) => {
+  const redacted = hideSecrets(line);
 
-  expect(shown).not.toContain(secret);
-  expect(shown).toContain(rest);
+  expect(redacted).not.toContain(secret);
+  expect(redacted).toContain(preserved);
 });
 
 it.each(['--token-file /etc/a --password --port 80', 'the password is wrong'])(

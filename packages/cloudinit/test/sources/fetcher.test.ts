@@ -9,23 +9,27 @@ import { proxyFrom } from '../../src/sources/proxy.js';
 import { QuickClock } from '../support/program.js';
 import { localService } from '../support/servers.js';
 
-function fetcher() {
+function createFetcher() {
   const clock = new QuickClock();
-  const said: string[] = [];
-  const log = (line: string): void => void said.push(line);
-  return { clock, said, http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }) };
+  const logLines: string[] = [];
+  const log = (line: string): void => void logLines.push(line);
+  return {
+    clock,
+    said: logLines,
+    http: new Fetcher({ clock, log, environment: {}, fetchAttempts: 15 }),
+  };
 }
 
 describe('Fetcher', () => {
   it('retries server errors with exponential backoff', async () => {
-    const answers = [500, 503, 'there'];
-    await using service = await localService(() => answers.shift());
-    const { clock, said, http } = fetcher();
+    const responses = [500, 503, 'there'];
+    await using service = await localService(() => responses.shift());
+    const { clock, said: logLines, http } = createFetcher();
 
     expect((await http.get(`${service.root}x`)).toString()).toBe('there');
 
     expect(clock.slept).toEqual([100, 200]);
-    expect(said).toEqual([
+    expect(logLines).toEqual([
       `Fetching data from ${service.root}x. Attempt #1`,
       'Server error. HTTP status code: 500',
       'Sleeping for 100ms...',
@@ -38,7 +42,7 @@ describe('Fetcher', () => {
 
   it('gives up after 15 attempts, with delays of at most five seconds', async () => {
     await using service = await localService(() => 500);
-    const { clock, http } = fetcher();
+    const { clock, http } = createFetcher();
 
     await expect(http.get(service.root)).rejects.toMatchObject({
       code: 'E_FETCH',
@@ -51,7 +55,7 @@ describe('Fetcher', () => {
 
   it('does not retry a 404 response', async () => {
     await using service = await localService({});
-    const { clock, http } = fetcher();
+    const { clock, http } = createFetcher();
 
     await expect(http.get(service.root)).rejects.toMatchObject({
       code: 'E_NOT_FOUND',
@@ -66,23 +70,23 @@ describe('Fetcher', () => {
     ['ftp://127.0.0.1/x', 'URL ftp://127.0.0.1/x does not have a valid HTTP scheme. Skipping.'],
     ['user-data', 'URL user-data does not have a valid HTTP scheme. Skipping.'],
   ])('rejects the URL %j without sending a request', async (url, message) => {
-    const { said, http } = fetcher();
+    const { said: logLines, http } = createFetcher();
 
     await expect(http.get(url)).rejects.toMatchObject({ code: 'E_FETCH', message });
-    expect(said).toEqual([]);
+    expect(logLines).toEqual([]);
   });
 
   it('times out after ten seconds without a response', async () => {
     const server = createServer(() => undefined).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const { clock, http } = fetcher();
+    const { clock, http } = createFetcher();
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 
-    const why = http.whyNot(url, new AbortController().signal);
+    const reason = http.whyNot(url, new AbortController().signal);
     await once(server, 'request');
     await clock.advance(10_000);
 
-    expect(await why).toBe(`${url} did not respond within 10 seconds`);
+    expect(await reason).toBe(`${url} did not respond within 10 seconds`);
     expect(clock.pendingTimers).toBe(0);
     server.closeAllConnections();
     server.close();
@@ -92,11 +96,13 @@ describe('Fetcher', () => {
     await using service = await localService((_path, { headers }) =>
       headers.authorization === `Basic ${Buffer.from('me:secret').toString('base64')}` ? 'x' : 401,
     );
-    const { said, http } = fetcher();
+    const { said: logLines, http } = createFetcher();
 
     await http.get(service.root.replace('//', '//me:secret@'));
 
-    expect(said).toEqual([`Fetching data from ${service.root.replace('//', '//me@')}. Attempt #1`]);
+    expect(logLines).toEqual([
+      `Fetching data from ${service.root.replace('//', '//me@')}. Attempt #1`,
+    ]);
   });
 });
 
@@ -124,9 +130,9 @@ describe('proxyFromEnvironment', () => {
   });
 
   it('falls back to the lowercase variable if the uppercase one is empty', () => {
-    const both = { HTTP_PROXY: '', http_proxy: 'http://b.example' };
+    const mixedCaseEnvironment = { HTTP_PROXY: '', http_proxy: 'http://b.example' };
 
-    expect(proxyFrom(both)(new URL('http://a.example/'))).toBe('http://b.example');
+    expect(proxyFrom(mixedCaseEnvironment)(new URL('http://a.example/'))).toBe('http://b.example');
   });
 
   it('uses no proxy if none is set or NO_PROXY is *', () => {

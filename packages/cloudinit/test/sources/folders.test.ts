@@ -48,34 +48,34 @@ describe('config drive', () => {
 });
 
 it('reads the network configuration from the config drive, but never from outside it', () => {
-  using folder = temporaryFolder();
-  const drive = join(folder.path, 'drive');
-  put(folder.path, 'secret', 'secret');
+  using dir = temporaryFolder();
+  const drive = join(dir.path, 'drive');
+  put(dir.path, 'secret', 'secret');
   put(drive, 'openstack/content/0000', 'auto eth0\n');
-  const networkOf = (path: string): unknown => {
+  const readNetworkConfig = (path: string): unknown => {
     const text = JSON.stringify({ network_config: { content_path: path } });
     put(drive, 'openstack/latest/meta_data.json', text);
     const metadata = configDriveSource(drive).metadata?.();
     return metadata instanceof Promise ? undefined : metadata?.network;
   };
 
-  expect(networkOf('/content/0000')).toBe('auto eth0\n');
-  expect(networkOf('../../secret')).toBeUndefined();
+  expect(readNetworkConfig('/content/0000')).toBe('auto eth0\n');
+  expect(readNetworkConfig('../../secret')).toBeUndefined();
 });
 
 describe('Azure agent directory', () => {
-  const shared = (instance: string): string =>
+  const sharedConfigXml = (endpointsXml: string): string =>
     `\uFEFF<?xml version="1.0" encoding="utf-8"?>
 <SharedConfig version="1.0.0.0" goalStateIncarnation="1">
   <Incarnation number="1" instance="role_1" guid="{0}" />
   <Instances>
     <Instance id="role_0" address="10.0.0.9" />
     <Instance id="role_1" address="10.0.0.1">
-      <InputEndpoints>${instance}</InputEndpoints>
+      <InputEndpoints>${endpointsXml}</InputEndpoints>
     </Instance>
   </Instances>
 </SharedConfig>`;
-  const agent = { provisioned: '', CustomData: userData };
+  const agentFiles = { provisioned: '', CustomData: userData };
 
   it('provides the addresses of the current instance', async () => {
     const endpoints =
@@ -84,7 +84,7 @@ describe('Azure agent directory', () => {
       '<Endpoint name="c" loadBalancedPublicAddress="198.51.100.2:80" />';
 
     const { code, tree } = await applyOn(
-      { ...agent, 'SharedConfig.xml': shared(endpoints) },
+      { ...agentFiles, 'SharedConfig.xml': sharedConfigXml(endpoints) },
       '-from-waagent=@',
     );
 
@@ -93,12 +93,12 @@ describe('Azure agent directory', () => {
   });
 
   it('provides only user-data if SharedConfig.xml is missing', async () => {
-    expect((await applyOn(agent, '-from-waagent=@')).tree).toContain('/a 644\n ');
+    expect((await applyOn(agentFiles, '-from-waagent=@')).tree).toContain('/a 644\n ');
   });
 
   it('fails on malformed XML, and reports the line', async () => {
     const { code, stderr } = await applyOn(
-      { ...agent, 'SharedConfig.xml': '<SharedConfig>\n<Instances a>' },
+      { ...agentFiles, 'SharedConfig.xml': '<SharedConfig>\n<Instances a>' },
       '-from-waagent=@',
     );
 
@@ -110,7 +110,7 @@ describe('Azure agent directory', () => {
 });
 
 describe('VMware OVF environment', () => {
-  const ovf = (properties: Readonly<Record<string, string>>): string =>
+  const ovfXml = (properties: Readonly<Record<string, string>>): string =>
     `<?xml version="1.0" encoding="UTF-8"?>
 <Environment xmlns="http://schemas.dmtf.org/ovf/environment/1" xmlns:oe="http://schemas.dmtf.org/ovf/environment/1">
   <!-- <PropertySection> -->
@@ -120,7 +120,7 @@ ${Object.entries(properties)
   .join('\n')}
   </PropertySection>
 </Environment>`;
-  const guest = {
+  const guestProperties = {
     hostname: 'guest',
     'interface.0.role': 'public',
     'interface.0.name': 'ens192',
@@ -137,10 +137,10 @@ ${Object.entries(properties)
   };
 
   const applyGuest = (properties: Readonly<Record<string, string>>) =>
-    applyOn({ 'ovf-env.xml': ovf(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
+    applyOn({ 'ovf-env.xml': ovfXml(properties) }, '-from-vmware-ovf-env=@/ovf-env.xml');
 
   it("provides user-data, the hostname, and addresses according to each interface's role", async () => {
-    const { code, tree } = await applyGuest(guest);
+    const { code, tree } = await applyGuest(guestProperties);
 
     expect(code).toBe(0);
     expect(tree).toContain('/a 644\n198.51.100.1 10.0.0.2==');
@@ -151,11 +151,11 @@ ${Object.entries(properties)
     [{ 'interface.0.role': 'spare' }, 'unrecognized role: "spare"'],
     [{ 'interface.0.ip.0.address': '198.51.100.1' }, 'invalid CIDR address: 198.51.100.1'],
     [{ 'interface.0.ip.0.address': '198.51.100.1/33' }, 'invalid CIDR address: 198.51.100.1/33'],
-  ])('fails on the invalid property %j', async (change, why) => {
-    const { code, stderr } = await applyGuest({ ...guest, ...change });
+  ])('fails on the invalid property %j', async (change, reason) => {
+    const { code, stderr } = await applyGuest({ ...guestProperties, ...change });
 
     expect(code).toBe(1);
-    expect(stderr).toContain(`Failed fetching meta-data from datasource: ${why}\n`);
+    expect(stderr).toContain(`Failed fetching meta-data from datasource: ${reason}\n`);
   });
 
   it('fetches the user-data from coreos.config.url', async () => {
@@ -173,7 +173,7 @@ describe('kernel command line', () => {
   it.each([
     ['cloud-config-url=X', 1],
     ['root=/dev/sda cloud_config-url=/nothing cloud-config_url=X quiet', 1],
-  ])('fetches the URL given in %s', async (line, asked) => {
+  ])('fetches the URL given in %s', async (line, requestCount) => {
     await using service = await localService({ '/u': '#cloud-config\nhostname: net\n' });
 
     const { code, tree } = await applyOn(
@@ -182,7 +182,7 @@ describe('kernel command line', () => {
     );
 
     expect(code).toBe(0);
-    expect(service.asked).toHaveLength(asked);
+    expect(service.asked).toHaveLength(requestCount);
     expect(tree).toContain('/etc/hostname 644\nnet\n');
   });
 

@@ -8,15 +8,19 @@ import { applyOn } from '../support/program.js';
  * Runs the program on a machine with this DMI product name. `guestinfo` holds its guestinfo keys.
  * If it is omitted, vmware-rpctool is not installed.
  */
-function applyAt(product: string, flag: string, tool?: Readonly<Record<string, string>>) {
-  const answer = (line: string): Finished => {
-    const value = tool?.[line.replace('vmware-rpctool info-get guestinfo.', '')];
-    if (tool === undefined) return { code: 127, output: 'spawn vmware-rpctool ENOENT' };
+function applyOnProduct(
+  product: string,
+  flag: string,
+  guestinfo?: Readonly<Record<string, string>>,
+) {
+  const fakeResult = (line: string): Finished => {
+    const value = guestinfo?.[line.replace('vmware-rpctool info-get guestinfo.', '')];
+    if (guestinfo === undefined) return { code: 127, output: 'spawn vmware-rpctool ENOENT' };
     return value === undefined
       ? { code: 1, output: 'No value found\n' }
       : { code: 0, output: `${value}\n` };
   };
-  return applyOn({ 'sys/class/dmi/id/product_name': `${product}\n` }, flag, answer);
+  return applyOn({ 'sys/class/dmi/id/product_name': `${product}\n` }, flag, fakeResult);
 }
 
 it.each([
@@ -24,11 +28,11 @@ it.each([
   ['Laptop', '-from-cloudsigma-metadata', /this machine is not a CloudSigma server/],
   ['Laptop', '-from-vmware-guestinfo', /not a VMware guest; pass .* -from-vmware-ovf-env=FILE/],
   ['VMware7,1', '-from-vmware-guestinfo', /needs vmware-rpctool from open-vm-tools; pass /],
-])('fails immediately on a %s machine with %s', async (product, flag, why) => {
-  const { code, stderr } = await applyAt(product, flag);
+])('fails immediately on a %s machine with %s', async (product, flag, expectedReason) => {
+  const { code, stderr } = await applyOnProduct(product, flag);
 
   expect(code).toBe(1);
-  expect(stderr).toMatch(why);
+  expect(stderr).toMatch(expectedReason);
   expect(stderr).toMatch(/^No datasources available in time$/m);
 });
 
@@ -43,7 +47,7 @@ describe('a VMware guest with vmware-rpctool', () => {
   };
 
   it('queries the guestinfo keys individually', async () => {
-    const { tree } = await applyAt('VMware7,1', '-from-vmware-guestinfo', keys);
+    const { tree } = await applyOnProduct('VMware7,1', '-from-vmware-guestinfo', keys);
 
     expect(tree).toContain('/a 644\n10.0.0.1==');
     expect(tree).toContain('/etc/hostname 644\nguest\n');
@@ -54,7 +58,10 @@ describe('a VMware guest with vmware-rpctool', () => {
       '<Environment><PropertySection><Property key="guestinfo.hostname" value="ovf"/>' +
       '</PropertySection></Environment>';
 
-    const { tree } = await applyAt('VMware7,1', '-from-vmware-guestinfo', { ...keys, ovfEnv });
+    const { tree } = await applyOnProduct('VMware7,1', '-from-vmware-guestinfo', {
+      ...keys,
+      ovfEnv,
+    });
 
     expect(tree).toContain('/etc/hostname 644\novf\n');
     expect(tree).not.toContain('/a 644');

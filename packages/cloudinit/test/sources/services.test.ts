@@ -11,29 +11,34 @@ const userData =
   '  - {path: /a, content: "$public_ipv4 $private_ipv4 $public_ipv6 $private_ipv6"}\n';
 
 /** Runs the program with `flag` pointing at a local service that returns `responses`. */
-async function applyFrom(flag: string, answers: Readonly<Record<string, Answer>>) {
-  using folder = temporaryFolder();
-  await using service = await localService(answers);
-  const words = [`${flag}=${service.root}`, `-root=${folder.path}/root`];
-  const result = await runProgram(words, { COREOS_PRIVATE_IPV4: '10.9.9.9' });
-  return { ...result, tree: treeText(folder.path), asked: service.asked };
+async function applyFromService(flag: string, responses: Readonly<Record<string, Answer>>) {
+  using dir = temporaryFolder();
+  await using service = await localService(responses);
+  const args = [`${flag}=${service.root}`, `-root=${dir.path}/root`];
+  const result = await runProgram(args, { COREOS_PRIVATE_IPV4: '10.9.9.9' });
+  return { ...result, tree: treeText(dir.path), asked: service.asked };
 }
 
-const ec2 = (path: string): string => `/2009-04-04/${path}`;
-const amazon = {
-  [ec2('')]: 'dynamic\nmeta-data\nuser-data',
-  [ec2('user-data')]: userData,
-  [ec2('meta-data/public-keys')]: '0=mine\n1=yours',
-  [ec2('meta-data/public-keys/0/openssh-key')]: 'ssh-rsa AAAAB3NzaC1yc2E= mine\n',
-  [ec2('meta-data/public-keys/1/openssh-key')]: 'ssh-rsa AAAAB3NzaC1yc2E= yours\nmore',
-  [ec2('meta-data/hostname')]: 'ip-10-0-0-1.ec2.internal ec2.internal',
-  [ec2('meta-data/local-ipv4')]: '10.0.0.1',
-  [ec2('meta-data/public-ipv4')]: '198.51.100.1',
+const ec2Path = (path: string): string => `/2009-04-04/${path}`;
+const ec2Responses = {
+  [ec2Path('')]: 'dynamic\nmeta-data\nuser-data',
+  [ec2Path('user-data')]: userData,
+  [ec2Path('meta-data/public-keys')]: '0=mine\n1=yours',
+  [ec2Path('meta-data/public-keys/0/openssh-key')]: 'ssh-rsa AAAAB3NzaC1yc2E= mine\n',
+  [ec2Path('meta-data/public-keys/1/openssh-key')]: 'ssh-rsa AAAAB3NzaC1yc2E= yours\nmore',
+  [ec2Path('meta-data/hostname')]: 'ip-10-0-0-1.ec2.internal ec2.internal',
+  [ec2Path('meta-data/local-ipv4')]: '10.0.0.1',
+  [ec2Path('meta-data/public-ipv4')]: '198.51.100.1',
 };
 
 describe('EC2', () => {
   it("provides the machine's hostname, addresses and SSH keys", async () => {
-    const { code, stderr, tree, asked } = await applyFrom('-from-ec2-metadata', amazon);
+    const {
+      code,
+      stderr,
+      tree,
+      asked: requestedPaths,
+    } = await applyFromService('-from-ec2-metadata', ec2Responses);
 
     expect(code).toBe(0);
     expect(tree).toContain('== /root/a 644\n198.51.100.1 10.0.0.1  ');
@@ -51,13 +56,13 @@ describe('EC2', () => {
         'Merging cloud-config from meta-data and user-data',
       ]),
     );
-    expect(asked.slice(0, 2)).toEqual([ec2(''), ec2('user-data')]);
+    expect(requestedPaths.slice(0, 2)).toEqual([ec2Path(''), ec2Path('user-data')]);
   });
 
   it('falls back to the environment for addresses if the service has no metadata', async () => {
-    const { code, tree } = await applyFrom('-from-ec2-metadata', {
-      [ec2('')]: '',
-      [ec2('user-data')]: userData,
+    const { code, tree } = await applyFromService('-from-ec2-metadata', {
+      [ec2Path('')]: '',
+      [ec2Path('user-data')]: userData,
     });
 
     expect(code).toBe(0);
@@ -66,9 +71,9 @@ describe('EC2', () => {
   });
 
   it('fails on a malformed list of public keys', async () => {
-    const { code, stderr, tree } = await applyFrom('-from-ec2-metadata', {
-      ...amazon,
-      [ec2('meta-data/public-keys')]: '0 mine',
+    const { code, stderr, tree } = await applyFromService('-from-ec2-metadata', {
+      ...ec2Responses,
+      [ec2Path('meta-data/public-keys')]: '0 mine',
     });
 
     expect(code).toBe(1);
@@ -79,35 +84,38 @@ describe('EC2', () => {
   });
 
   it('fetches no metadata with -validate', async () => {
-    await using service = await localService({ ...amazon, [ec2('user-data')]: '#!/bin/sh\n' });
+    await using service = await localService({
+      ...ec2Responses,
+      [ec2Path('user-data')]: '#!/bin/sh\n',
+    });
 
     const { code } = await runProgram(['-validate', `-from-ec2-metadata=${service.root}`]);
 
     expect(code).toBe(0);
-    expect(service.asked).toEqual([ec2(''), ec2('user-data')]);
+    expect(service.asked).toEqual([ec2Path(''), ec2Path('user-data')]);
   });
 });
 
 it('sends the Metadata-Flavor header that GCE requires', async () => {
-  using folder = temporaryFolder();
-  const instance = '/computeMetadata/v1/instance/';
-  const answers: Readonly<Record<string, string>> = {
+  using dir = temporaryFolder();
+  const instancePath = '/computeMetadata/v1/instance/';
+  const responses: Readonly<Record<string, string>> = {
     '/computeMetadata/v1/': 'instance/\nproject/\n',
-    [`${instance}attributes/user-data`]: userData,
-    [`${instance}network-interfaces/0/access-configs/0/external-ip`]: '198.51.100.1',
-    [`${instance}network-interfaces/0/ip`]: '10.0.0.1',
-    [`${instance}hostname`]: 'n1.c.project.internal',
+    [`${instancePath}attributes/user-data`]: userData,
+    [`${instancePath}network-interfaces/0/access-configs/0/external-ip`]: '198.51.100.1',
+    [`${instancePath}network-interfaces/0/ip`]: '10.0.0.1',
+    [`${instancePath}hostname`]: 'n1.c.project.internal',
   };
   await using service = await localService((path, { headers }) =>
-    headers['metadata-flavor'] === 'Google' ? answers[path] : 403,
+    headers['metadata-flavor'] === 'Google' ? responses[path] : 403,
   );
 
-  const words = [`-from-gce-metadata=${service.root.slice(0, -1)}`, `-root=${folder.path}`];
-  const { code } = await runProgram(words);
+  const args = [`-from-gce-metadata=${service.root.slice(0, -1)}`, `-root=${dir.path}`];
+  const { code } = await runProgram(args);
 
   expect(code).toBe(0);
-  expect(treeText(folder.path)).toContain('/a 644\n198.51.100.1 10.0.0.1  ');
-  expect(treeText(folder.path)).toContain('/etc/hostname 644\nn1.c.project.internal\n');
+  expect(treeText(dir.path)).toContain('/a 644\n198.51.100.1 10.0.0.1  ');
+  expect(treeText(dir.path)).toContain('/etc/hostname 644\nn1.c.project.internal\n');
 });
 
 const droplet = {
@@ -126,7 +134,7 @@ const droplet = {
 
 describe('DigitalOcean', () => {
   it('provides the first public and private addresses, in their shortest form', async () => {
-    const { code, tree } = await applyFrom('-from-digitalocean-metadata', {
+    const { code, tree } = await applyFromService('-from-digitalocean-metadata', {
       '/metadata/v1': 'id\nhostname\n',
       '/metadata/v1/user-data': userData,
       '/metadata/v1.json': JSON.stringify(droplet),
@@ -139,7 +147,7 @@ describe('DigitalOcean', () => {
   });
 
   it('fails on malformed JSON', async () => {
-    const { code, stderr } = await applyFrom('-from-digitalocean-metadata', {
+    const { code, stderr } = await applyFromService('-from-digitalocean-metadata', {
       '/metadata/v1': '',
       '/metadata/v1.json': '{',
     });
@@ -150,12 +158,12 @@ describe('DigitalOcean', () => {
 });
 
 it('uses the last address of each kind in Packet metadata', async () => {
-  const address = (family: number, isPublic: boolean, text: string) => ({
+  const addressEntry = (family: number, isPublic: boolean, text: string) => ({
     address_family: family,
     public: isPublic,
     address: text,
   });
-  const { code, tree } = await applyFrom('-from-packet-metadata', {
+  const { code, tree } = await applyFromService('-from-packet-metadata', {
     '/': 'metadata\nuserdata',
     '/userdata': userData,
     '/metadata': JSON.stringify({
@@ -163,10 +171,10 @@ it('uses the last address of each kind in Packet metadata', async () => {
       ssh_keys: ['ssh-rsa AAAAB3NzaC1yc2E= p'],
       network: {
         addresses: [
-          address(4, true, '198.51.100.1'),
-          address(4, true, '198.51.100.2'),
-          address(4, false, '10.0.0.1'),
-          address(6, true, '2001:db8::2'),
+          addressEntry(4, true, '198.51.100.1'),
+          addressEntry(4, true, '198.51.100.2'),
+          addressEntry(4, false, '10.0.0.1'),
+          addressEntry(6, true, '2001:db8::2'),
         ],
       },
     }),

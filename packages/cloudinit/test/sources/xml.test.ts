@@ -9,9 +9,9 @@ it('handles namespace prefixes, entities, comments, CDATA and both quote styles'
       `<n:b x='"' n:y = "&lt;&amp;&#65;&#x42;&nope;" /></n:a>\n`,
   );
 
-  const [element, ...more] = elementsAt(root, 'b');
+  const [element, ...rest] = elementsAt(root, 'b');
 
-  expect(more).toEqual([]);
+  expect(rest).toEqual([]);
   expect(Object.fromEntries(element?.attributes ?? [])).toEqual({ x: '"', y: '<&AB&nope;' });
 });
 
@@ -28,20 +28,21 @@ it.each([
 });
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
-const seeds = Number(process.env['CORRAL_SEEDS'] ?? 300);
+const seedCount = Number(process.env['CORRAL_SEEDS'] ?? 300);
 
 it('parses or cleanly rejects random input', () => {
-  const parts = '< > / a b:c = " \' \n <a> </a> <a\tx="1"/> <!-- --> &#x1;'.split(' ');
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+  const tokens = '< > / a b:c = " \' \n <a> </a> <a\tx="1"/> <!-- --> &#x1;'.split(' ');
+  for (let seed = firstSeed; seed < firstSeed + seedCount; seed += 1) {
     const prng = seededPrng(seed);
-    const text = Array.from({ length: prng.below(40) }, () => parts[prng.below(parts.length)]).join(
-      '',
-    );
-    const why = `CORRAL_SEED=${seed}`;
+    const text = Array.from(
+      { length: prng.below(40) },
+      () => tokens[prng.below(tokens.length)],
+    ).join('');
+    const seedHint = `CORRAL_SEED=${seed}`;
     try {
-      expect(parseXml(text).name, why).not.toBe('');
+      expect(parseXml(text).name, seedHint).not.toBe('');
     } catch (error) {
-      expect((error as Error).message, why).toMatch(/^line \d+: the XML is not well-formed$/);
+      expect((error as Error).message, seedHint).toMatch(/^line \d+: the XML is not well-formed$/);
     }
   }
 });

@@ -29,19 +29,19 @@ export class QuickClock extends ManualClock {
  */
 export function machineAt(
   root: string,
-  answer: (line: string) => Finished | undefined = () => undefined,
+  fakeResult: (commandLine: string) => Finished | undefined = () => undefined,
 ): Machine & { readonly clock: QuickClock; readonly ran: readonly string[] } {
-  const ran: string[] = [];
-  const run: Run = (program, words) => {
-    const line = [program, ...words].join(' ');
-    ran.push(line);
-    return Promise.resolve(answer(line) ?? { code: 0, output: '' });
+  const commands: string[] = [];
+  const run: Run = (program, args) => {
+    const commandLine = [program, ...args].join(' ');
+    commands.push(commandLine);
+    return Promise.resolve(fakeResult(commandLine) ?? { code: 0, output: '' });
   };
-  return { root, clock: new QuickClock(), run, ran, githubApi: 'none:' };
+  return { root, clock: new QuickClock(), run, ran: commands, githubApi: 'none:' };
 }
 
 export async function runProgram(
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
   machine: Machine = machineAt('/nonexistent'),
 ): Promise<Result> {
@@ -53,7 +53,7 @@ export async function runProgram(
     environment,
     tuneForShortRun: () => undefined,
   };
-  const code = await runCloudinit(words, io, machine);
+  const code = await runCloudinit(args, io, machine);
   return { code, stdout, stderr };
 }
 
@@ -64,14 +64,14 @@ export async function runProgram(
 export async function applyOn(
   files: Readonly<Record<string, string>>,
   flag: string,
-  answer?: (line: string) => Finished | undefined,
+  fakeResult?: (commandLine: string) => Finished | undefined,
 ): Promise<Result & { readonly tree: string }> {
-  using folder = temporaryFolder();
-  const machine = join(folder.path, 'machine');
-  for (const [path, text] of Object.entries(files)) put(machine, path, text);
-  const root = join(folder.path, 'root');
-  const words = [flag.replace('@', machine), `-root=${root}`];
-  const result = await runProgram(words, {}, machineAt(machine, answer));
+  using dir = temporaryFolder();
+  const machineRoot = join(dir.path, 'machine');
+  for (const [path, text] of Object.entries(files)) put(machineRoot, path, text);
+  const root = join(dir.path, 'root');
+  const args = [flag.replace('@', machineRoot), `-root=${root}`];
+  const result = await runProgram(args, {}, machineAt(machineRoot, fakeResult));
   const tree = result.code === 0 ? treeText(root) : '';
-  return { ...result, tree, stderr: result.stderr.replaceAll(machine, '@') };
+  return { ...result, tree, stderr: result.stderr.replaceAll(machineRoot, '@') };
 }

@@ -17,25 +17,25 @@ export type LocalService = {
 
 /** Responds with 404 to unknown paths. */
 export async function localService(
-  answers:
+  responses:
     | Readonly<Record<string, Answer>>
     | ((path: string, request: IncomingMessage) => Answer | undefined),
 ): Promise<LocalService> {
-  const asked: string[] = [];
+  const requestedPaths: string[] = [];
   const server = createServer((request, response) => {
     const path = request.url ?? '';
-    asked.push(path);
-    const found = typeof answers === 'function' ? answers(path, request) : answers[path];
-    const answer = found ?? 404;
-    if (typeof answer === 'number') response.writeHead(answer).end();
-    else response.end(answer);
+    requestedPaths.push(path);
+    const configured = typeof responses === 'function' ? responses(path, request) : responses[path];
+    const canned = configured ?? 404;
+    if (typeof canned === 'number') response.writeHead(canned).end();
+    else response.end(canned);
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   return {
     root: `http://127.0.0.1:${port}/`,
-    asked,
+    asked: requestedPaths,
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();
       server.close();

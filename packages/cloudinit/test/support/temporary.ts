@@ -19,32 +19,34 @@ export function temporaryFolder(): { readonly path: string } & Disposable {
 }
 
 /** Writes a file under `dir`, creating its parent directories, and returns its full path. */
-export function put(folder: string, path: string, text: string | Buffer): string {
-  const place = join(folder, path);
-  mkdirSync(dirname(place), { recursive: true });
-  writeFileSync(place, text);
-  return place;
+export function put(dir: string, path: string, text: string | Buffer): string {
+  const fullPath = join(dir, path);
+  mkdirSync(dirname(fullPath), { recursive: true });
+  writeFileSync(fullPath, text);
+  return fullPath;
 }
 
-export function textOf(folder: string, path: string): string {
-  return readFileSync(join(folder, path), 'utf8');
+export function textOf(dir: string, path: string): string {
+  return readFileSync(join(dir, path), 'utf8');
 }
 
 /**
  * Lists everything under `dir` in sorted order: each file as "PATH MODE" followed by its content,
  * and each symlink as "PATH -> TARGET".
  */
-export function treeText(folder: string, below = ''): string {
-  const out: string[] = [];
-  for (const name of readdirSync(join(folder, below)).sort()) {
-    const path = join(below, name);
-    const place = join(folder, path);
-    const found = lstatSync(place);
-    if (found.isSymbolicLink()) out.push(`== /${path} -> ${readlinkSync(place)}\n`);
-    else if (found.isDirectory()) out.push(treeText(folder, path));
+export function treeText(dir: string, subdir = ''): string {
+  const entries: string[] = [];
+  for (const name of readdirSync(join(dir, subdir)).sort()) {
+    const path = join(subdir, name);
+    const fullPath = join(dir, path);
+    const stats = lstatSync(fullPath);
+    if (stats.isSymbolicLink()) entries.push(`== /${path} -> ${readlinkSync(fullPath)}\n`);
+    else if (stats.isDirectory()) entries.push(treeText(dir, path));
     else {
-      out.push(`== /${path} ${(found.mode & 0o7777).toString(8)}\n${readFileSync(place, 'utf8')}`);
+      entries.push(
+        `== /${path} ${(stats.mode & 0o7777).toString(8)}\n${readFileSync(fullPath, 'utf8')}`,
+      );
     }
   }
-  return out.join('');
+  return entries.join('');
 }

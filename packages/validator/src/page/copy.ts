@@ -1,7 +1,7 @@
 // Copies text to the clipboard.
 
-type Copier = { execCommand(command: 'copy'): boolean };
-const copier: Copier = document;
+type LegacyDocument = { execCommand(command: 'copy'): boolean };
+const legacyDocument: LegacyDocument = document;
 
 /** Resolves to false if the browser denies the copy. */
 export async function copyText(text: string): Promise<boolean> {
@@ -12,13 +12,13 @@ export async function copyText(text: string): Promise<boolean> {
     );
   }
   // The Clipboard API is unavailable on a remote page without TLS, so copy a selection instead.
-  const area = document.createElement('textarea');
-  const focused = document.activeElement;
-  area.value = text;
-  document.body.append(area);
-  area.select();
-  const done = copier.execCommand('copy');
-  area.remove();
-  if (focused instanceof HTMLElement) focused.focus();
-  return done;
+  const textArea = document.createElement('textarea');
+  const previousFocus = document.activeElement;
+  textArea.value = text;
+  document.body.append(textArea);
+  textArea.select();
+  const isCopied = legacyDocument.execCommand('copy');
+  textArea.remove();
+  if (previousFocus instanceof HTMLElement) previousFocus.focus();
+  return isCopied;
 }

@@ -19,24 +19,34 @@ export class DrawnText {
 
   /** Marks move with their lines. The marks on changed lines are dropped. */
   setText(text: string): void {
-    const [before, lines] = [this.#lines, text.split('\n')];
-    const most = Math.min(before.length, lines.length);
-    let front = 0;
-    while (front < most && before[front] === lines[front]) front += 1;
-    let back = 0;
-    while (back < most - front && before.at(-1 - back) === lines.at(-1 - back)) back += 1;
-    const gone = [...this.#element.children].slice(front, before.length - back);
-    const next = this.#element.children[before.length - back] ?? null;
-    for (const element of gone) element.remove();
-    for (const line of lines.slice(front, lines.length - back)) {
-      this.#element.insertBefore(drawLine(line, []), next);
+    const [oldLines, lines] = [this.#lines, text.split('\n')];
+    const commonMax = Math.min(oldLines.length, lines.length);
+    let prefixLength = 0;
+    while (prefixLength < commonMax && oldLines[prefixLength] === lines[prefixLength])
+      prefixLength += 1;
+    let suffixLength = 0;
+    while (
+      suffixLength < commonMax - prefixLength &&
+      oldLines.at(-1 - suffixLength) === lines.at(-1 - suffixLength)
+    )
+      suffixLength += 1;
+    const removedElements = [...this.#element.children].slice(
+      prefixLength,
+      oldLines.length - suffixLength,
+    );
+    const nextElement = this.#element.children[oldLines.length - suffixLength] ?? null;
+    for (const element of removedElements) element.remove();
+    for (const line of lines.slice(prefixLength, lines.length - suffixLength)) {
+      this.#element.insertBefore(drawLine(line, []), nextElement);
     }
-    const moved = lines.length - before.length;
-    const kept = [...this.#marks].flatMap(([index, marks]) => {
-      if (index < front) return [[index, marks] as const];
-      return index < before.length - back ? [] : [[index + moved, marks] as const];
+    const lineCountDelta = lines.length - oldLines.length;
+    const remainingMarks = [...this.#marks].flatMap(([index, marks]) => {
+      if (index < prefixLength) return [[index, marks] as const];
+      return index < oldLines.length - suffixLength
+        ? []
+        : [[index + lineCountDelta, marks] as const];
     });
-    this.#marks = new Map(kept);
+    this.#marks = new Map(remainingMarks);
     this.#lines = lines;
   }
 
@@ -57,13 +67,13 @@ export class DrawnText {
 
 function drawLine(line: string, marks: readonly Mark[]): HTMLElement {
   const element = document.createElement('div');
-  const worst = severities.findLast((one) => marks.some(({ name }) => name === one));
+  const worst = severities.findLast((severity) => marks.some(({ name }) => name === severity));
   if (worst !== undefined) element.dataset['severity'] = worst;
-  for (const { text, names } of piecesOf(line, marks)) {
-    const piece = document.createElement('span');
-    piece.className = names.join(' ');
-    piece.textContent = text;
-    element.append(piece);
+  for (const { text, names: classNames } of piecesOf(line, marks)) {
+    const span = document.createElement('span');
+    span.className = classNames.join(' ');
+    span.textContent = text;
+    element.append(span);
   }
   return element;
 }

@@ -8,68 +8,70 @@ import { markOf } from './pieces.js';
 import type { Mark } from './pieces.js';
 import { indentAfter, indented, outdented } from './typing.js';
 
-export type Place = {
+export type TextLocation = {
   readonly line: number;
   readonly column?: number;
   readonly endColumn?: number;
 };
 
 /** `execCommand` is deprecated, but it is the only way to edit the text that the browser can undo. */
-type Typist = { execCommand(command: 'insertText' | 'delete', ui: false, text?: string): boolean };
-const typist: Typist = document;
+type LegacyDocument = {
+  execCommand(command: 'insertText' | 'delete', ui: false, text?: string): boolean;
+};
+const legacyDocument: LegacyDocument = document;
 /**
  * Chromium inserts text line by line, and each line takes longer than the previous one. A thousand
  * lines take seconds.
  */
-const typedLinesMax = 100;
+const insertedLinesMax = 100;
 
-type Swap = { readonly before: string; readonly after: string };
+type UndoEntry = { readonly before: string; readonly after: string };
 
 export class Editor {
-  readonly #area: HTMLTextAreaElement;
-  readonly #drawn: DrawnText;
+  readonly #textArea: HTMLTextAreaElement;
+  readonly #highlights: DrawnText;
   /** Large edits bypass `execCommand`, so the browser cannot undo them. They are undone from this stack. */
-  readonly #swaps: Swap[] = [];
+  readonly #undoStack: UndoEntry[] = [];
 
-  constructor(area: HTMLTextAreaElement, drawn: HTMLElement, onChange: () => void) {
-    this.#area = area;
-    this.#drawn = new DrawnText(drawn);
-    area.addEventListener('input', () => {
-      this.#drawn.setText(area.value);
+  constructor(textArea: HTMLTextAreaElement, highlightElement: HTMLElement, onChange: () => void) {
+    this.#textArea = textArea;
+    this.#highlights = new DrawnText(highlightElement);
+    textArea.addEventListener('input', () => {
+      this.#highlights.setText(textArea.value);
       onChange();
     });
-    area.addEventListener('keydown', (event) => {
+    textArea.addEventListener('keydown', (event) => {
       const isUndo = (event.ctrlKey || event.metaKey) && !event.shiftKey && event.key === 'z';
-      const last = this.#swaps.at(-1);
-      if (!isUndo || last?.after !== area.value) return;
+      const lastChange = this.#undoStack.at(-1);
+      if (!isUndo || lastChange?.after !== textArea.value) return;
       event.preventDefault();
-      this.#swaps.pop();
-      this.#setText(last.before);
+      this.#undoStack.pop();
+      this.#setText(lastChange.before);
     });
-    area.addEventListener('beforeinput', (event) => {
+    textArea.addEventListener('beforeinput', (event) => {
       if (event.inputType !== 'insertLineBreak') return;
       event.preventDefault();
-      const begin = lineBegin(area.value, area.selectionStart);
-      this.#type(`\n${indentAfter(area.value.slice(begin, area.selectionStart))}`);
+      const start = findLineStart(textArea.value, textArea.selectionStart);
+      this.#insertText(`\n${indentAfter(textArea.value.slice(start, textArea.selectionStart))}`);
     });
-    area.addEventListener('keydown', (event) => {
+    textArea.addEventListener('keydown', (event) => {
       if (!(event.ctrlKey || event.metaKey) || (event.key !== ']' && event.key !== '[')) return;
       event.preventDefault();
-      this.#changeLines(event.key === ']' ? indented : outdented);
+      this.#transformSelectedLines(event.key === ']' ? indented : outdented);
     });
   }
 
   get text(): string {
-    return this.#area.value;
+    return this.#textArea.value;
   }
 
   /** Replaces the whole text as a single undo step. */
   replace(text: string): void {
-    this.#area.focus();
-    this.#area.select();
-    this.#type(text);
-    this.#area.setSelectionRange(0, 0);
-    this.#drawn.reveal(0);
+    this.#textArea.focus();
+    this.#textArea.select();
+    this.#insertText(text);
+    this.#textArea.setSelectionRange(0, 0);
+    this.#highlights.reveal(0);
   }
 
   mark(findings: readonly AnswerFinding[]): void {
@@ -78,49 +80,49 @@ export class Editor {
       const index = Math.max(0, finding.line - 1);
       marks.set(index, [...(marks.get(index) ?? []), markOf(finding)]);
     }
-    this.#drawn.setMarks(marks);
+    this.#highlights.setMarks(marks);
   }
 
   /** Scrolls to a location and selects it. Without columns, it selects the whole line. */
-  goTo({ line, column = 1, endColumn }: Place): void {
+  goTo({ line, column = 1, endColumn }: TextLocation): void {
     const index = Math.max(0, line - 1);
     const lines = this.text.split('\n');
-    const begin = lines.slice(0, index).join('\n').length + Math.min(index, 1);
+    const start = lines.slice(0, index).join('\n').length + Math.min(index, 1);
     const end = endColumn === undefined ? (lines[index] ?? '').length : endColumn - 1;
-    this.#area.focus({ preventScroll: true });
-    this.#area.setSelectionRange(begin + Math.max(0, column - 1), begin + end);
-    this.#drawn.reveal(index);
+    this.#textArea.focus({ preventScroll: true });
+    this.#textArea.setSelectionRange(start + Math.max(0, column - 1), start + end);
+    this.#highlights.reveal(index);
   }
 
-  #type(text: string): void {
-    if (text === '') typist.execCommand('delete', false);
-    else if (text.split('\n').length <= typedLinesMax) {
-      typist.execCommand('insertText', false, text);
+  #insertText(text: string): void {
+    if (text === '') legacyDocument.execCommand('delete', false);
+    else if (text.split('\n').length <= insertedLinesMax) {
+      legacyDocument.execCommand('insertText', false, text);
     } else {
-      const { value: before, selectionStart, selectionEnd } = this.#area;
+      const { value: before, selectionStart, selectionEnd } = this.#textArea;
       this.#setText(before.slice(0, selectionStart) + text + before.slice(selectionEnd));
-      this.#swaps.push({ before, after: this.#area.value });
+      this.#undoStack.push({ before, after: this.#textArea.value });
     }
   }
 
   #setText(text: string): void {
-    this.#area.value = text;
-    this.#area.dispatchEvent(new Event('input'));
+    this.#textArea.value = text;
+    this.#textArea.dispatchEvent(new Event('input'));
   }
 
   /** Transforms every line that the selection touches, and keeps these lines selected. */
-  #changeLines(change: (lines: readonly string[]) => readonly string[]): void {
-    const { value, selectionStart, selectionEnd } = this.#area;
-    const begin = lineBegin(value, selectionStart);
-    const next = value.indexOf('\n', selectionEnd);
-    const end = next === -1 ? value.length : next;
-    const changed = change(value.slice(begin, end).split('\n')).join('\n');
-    this.#area.setSelectionRange(begin, end);
-    this.#type(changed);
-    this.#area.setSelectionRange(begin, begin + changed.length);
+  #transformSelectedLines(transform: (lines: readonly string[]) => readonly string[]): void {
+    const { value, selectionStart, selectionEnd } = this.#textArea;
+    const start = findLineStart(value, selectionStart);
+    const nextNewline = value.indexOf('\n', selectionEnd);
+    const end = nextNewline === -1 ? value.length : nextNewline;
+    const changed = transform(value.slice(start, end).split('\n')).join('\n');
+    this.#textArea.setSelectionRange(start, end);
+    this.#insertText(changed);
+    this.#textArea.setSelectionRange(start, start + changed.length);
   }
 }
 
-function lineBegin(text: string, at: number): number {
-  return text.slice(0, at).lastIndexOf('\n') + 1;
+function findLineStart(text: string, offset: number): number {
+  return text.slice(0, offset).lastIndexOf('\n') + 1;
 }

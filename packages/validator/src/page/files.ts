@@ -10,21 +10,21 @@ export async function readTextFile(file: File): Promise<string> {
   } catch {
     throw new Error(`${file.name} cannot be read: is it a directory?`);
   }
-  const encoding = encodingOf(new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength)));
+  const encoding = detectEncoding(new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength)));
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    const [before = ''] = new TextDecoder(encoding).decode(bytes).split('\uFFFD');
-    const lines = before.split(/\r\n|[\r\n]/);
-    const place = `line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
+    const [validPrefix = ''] = new TextDecoder(encoding).decode(bytes).split('\uFFFD');
+    const lines = validPrefix.split(/\r\n|[\r\n]/);
+    const position = `line ${lines.length}, column ${(lines.at(-1) ?? '').length + 1}`;
     throw new Error(
-      `${file.name} is not valid UTF-8 (${place}): save it as UTF-8, or decompress it first`,
+      `${file.name} is not valid UTF-8 (${position}): save it as UTF-8, or decompress it first`,
     );
   }
 }
 
 /** Detects UTF-16 by the byte order mark that Windows writes. */
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }

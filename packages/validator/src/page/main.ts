@@ -10,20 +10,20 @@ import { findingItem, stepItem } from './lists.js';
 import { countsOf, listedOf, markedOf, reportOf, worstOf } from './report.js';
 
 /** Long enough for the user to finish a word before it is checked. */
-const quietMs = 200;
-const noName = 'cloud-config';
+const debounceMs = 200;
+const defaultName = 'cloud-config';
 
 const verdict = byId('verdict', HTMLElement);
 const fileInput = byId('file', HTMLInputElement);
-let soon = 0;
-let asking = new AbortController();
+let debounceTimer = 0;
+let requestController = new AbortController();
 let findings: readonly AnswerFinding[] = [];
-let name = noName;
+let fileName = defaultName;
 const editor = new Editor(byId('text', HTMLTextAreaElement), byId('drawn', HTMLElement), () => {
   // The positions in a pending response would be stale after this edit.
-  asking.abort();
-  clearTimeout(soon);
-  soon = setTimeout(() => void check(), quietMs);
+  requestController.abort();
+  clearTimeout(debounceTimer);
+  debounceTimer = setTimeout(() => void check(), debounceMs);
 });
 
 byId('examples', HTMLElement).append(
@@ -32,7 +32,7 @@ byId('examples', HTMLElement).append(
     const button = document.createElement('button');
     button.type = 'button';
     button.textContent = example.title;
-    button.addEventListener('click', () => take(example.name, example.text));
+    button.addEventListener('click', () => loadText(example.name, example.text));
     item.append(button);
     return item;
   }),
@@ -42,100 +42,100 @@ fileInput.addEventListener('change', () => {
   const file = fileInput.files?.[0];
   // Reset the input, so that the user can pick the same file again after changing it.
   fileInput.value = '';
-  if (file !== undefined) void takeFile(file);
+  if (file !== undefined) void loadFile(file);
 });
-takeDroppedFiles((file) => void takeFile(file));
+takeDroppedFiles((file) => void loadFile(file));
 byId('copy', HTMLButtonElement).addEventListener('click', () => {
-  void copyText(reportOf(name, findings)).then((done) => {
-    byId('copied', HTMLElement).textContent = done ? 'Copied' : 'The browser blocked copying';
+  void copyText(reportOf(fileName, findings)).then((isCopied) => {
+    byId('copied', HTMLElement).textContent = isCopied ? 'Copied' : 'The browser blocked copying';
   });
 });
 // The browser may restore the text when the user navigates back to the page.
 void check();
 
-async function takeFile(file: File): Promise<void> {
+async function loadFile(file: File): Promise<void> {
   try {
-    take(file.name, await readTextFile(file));
+    loadText(file.name, await readTextFile(file));
   } catch (error) {
     // Finish the pending check first, because its response would overwrite the error message.
-    clearTimeout(soon);
+    clearTimeout(debounceTimer);
     await check();
-    complain(error);
+    showError(error);
   }
 }
 
-function take(newName: string, text: string): void {
+function loadText(newName: string, text: string): void {
   editor.replace(text);
-  name = newName;
-  clearTimeout(soon);
+  fileName = newName;
+  clearTimeout(debounceTimer);
   void check();
 }
 
 async function check(): Promise<void> {
-  asking.abort();
-  asking = new AbortController();
-  const { signal } = asking;
+  requestController.abort();
+  requestController = new AbortController();
+  const { signal } = requestController;
   const { text } = editor;
   if (text === '') {
-    name = noName;
-    show(undefined);
+    fileName = defaultName;
+    showResults(undefined);
     return;
   }
   try {
-    show(await askServer(text, signal));
+    showResults(await askServer(text, signal));
   } catch (error) {
     if (signal.aborted) return;
-    forget();
-    complain(error);
+    clearResults();
+    showError(error);
   }
 }
 
 /** Clears the findings, which belong to an earlier version of the text. */
-function forget(): void {
+function clearResults(): void {
   findings = [];
   editor.mark(findings);
   for (const id of ['start', 'found', 'planned']) byId(id, HTMLElement).hidden = true;
 }
 
 /** `response` is undefined if the editor is empty. */
-function show(answer: CheckAnswer | undefined): void {
-  findings = answer?.files.flatMap((file) => file.findings) ?? [];
-  const plan = answer?.plan ?? [];
-  const isEmpty = answer === undefined;
-  byId('name', HTMLElement).textContent = name;
+function showResults(response: CheckAnswer | undefined): void {
+  findings = response?.files.flatMap((file) => file.findings) ?? [];
+  const plan = response?.plan ?? [];
+  const isEmpty = response === undefined;
+  byId('name', HTMLElement).textContent = fileName;
   byId('copied', HTMLElement).textContent = '';
   byId('start', HTMLElement).hidden = !isEmpty;
   byId('found', HTMLElement).hidden = isEmpty;
   byId('planned', HTMLElement).hidden = isEmpty;
   byId('no-findings', HTMLElement).hidden = findings.length > 0;
   byId('no-plan', HTMLElement).hidden = plan.length > 0;
-  const shown = listedOf(findings);
+  const listed = listedOf(findings);
   editor.mark(markedOf(findings));
   byId('findings', HTMLElement).replaceChildren(
-    ...shown.map((finding) => findingItem(finding, () => editor.goTo(finding))),
+    ...listed.map((finding) => findingItem(finding, () => editor.goTo(finding))),
   );
   byId('more-findings', HTMLElement).textContent =
-    shown.length === findings.length
+    listed.length === findings.length
       ? ''
-      : `${findings.length - shown.length} more are in the report.`;
+      : `${findings.length - listed.length} more are in the report.`;
   byId('plan', HTMLElement).replaceChildren(
     ...plan.map((step) => stepItem(step, () => editor.goTo({ line: step.line ?? 1 }))),
   );
-  say(isEmpty ? '' : countsOf(findings), worstOf(findings));
+  setVerdict(isEmpty ? '' : countsOf(findings), worstOf(findings));
 }
 
-function complain(error: unknown): void {
-  say(error instanceof Error ? error.message : String(error), 'error');
+function showError(error: unknown): void {
+  setVerdict(error instanceof Error ? error.message : String(error), 'error');
 }
 
 /** The verdict is a live region, so screen readers announce each change. */
-function say(text: string, severity: string): void {
+function setVerdict(text: string, severity: string): void {
   verdict.dataset['severity'] = severity;
   if (verdict.textContent !== text) verdict.textContent = text;
 }
 
-function byId<E extends HTMLElement>(id: string, kind: abstract new () => E): E {
+function byId<E extends HTMLElement>(id: string, elementType: abstract new () => E): E {
   const element = document.getElementById(id);
-  if (element instanceof kind) return element;
+  if (element instanceof elementType) return element;
   throw new Error(`the page has no element with the ID ${id}`);
 }

@@ -8,16 +8,16 @@ const singulars = { error: 'error', warning: 'warning', info: 'note' } as const;
 /** More findings than this are not mere typos, and a longer list would not help. */
 const listedMax = 200;
 /** At most this many identical findings are listed. */
-const equalMax = 20;
+const identicalListedMax = 20;
 
 /** Selects the findings to list. Identical findings are capped, so that they cannot crowd out different ones. */
 export function listedOf(findings: readonly AnswerFinding[]): readonly AnswerFinding[] {
   const counts = new Map<string, number>();
   const listed = findings.filter(({ message, hint = '' }) => {
-    const words = `${message}\n${hint}`;
-    const count = (counts.get(words) ?? 0) + 1;
-    counts.set(words, count);
-    return count <= equalMax;
+    const key = `${message}\n${hint}`;
+    const count = (counts.get(key) ?? 0) + 1;
+    counts.set(key, count);
+    return count <= identicalListedMax;
   });
   return listed.slice(0, listedMax);
 }
@@ -28,13 +28,16 @@ export function markedOf(findings: readonly AnswerFinding[]): readonly AnswerFin
 }
 
 export function worstOf(findings: readonly AnswerFinding[]): Severity | 'none' {
-  return severities.find((one) => findings.some(({ severity }) => severity === one)) ?? 'none';
+  return (
+    severities.find((candidate) => findings.some(({ severity }) => severity === candidate)) ??
+    'none'
+  );
 }
 
 /** Returns a summary such as `2 errors, 1 warning`. */
 export function countsOf(findings: readonly AnswerFinding[]): string {
   const counts = severities.flatMap((severity) => {
-    const count = findings.filter((one) => one.severity === severity).length;
+    const count = findings.filter((finding) => finding.severity === severity).length;
     if (count === 0) return [];
     return `${count} ${(count === 1 ? singulars : plurals)[severity]}`;
   });
@@ -46,10 +49,10 @@ export function placeOf({ line, column }: AnswerFinding): string {
 }
 
 export function reportOf(name: string, findings: readonly AnswerFinding[]): string {
-  const parts = findings.map((finding) => {
+  const entries = findings.map((finding) => {
     const { severity, message, hint } = finding;
-    const below = (hint ?? '').split('\n').map((line) => `\n    ${line}`.trimEnd());
-    return `${placeOf(finding)}: ${severity}: ${message}${hint === undefined ? '' : below.join('')}`;
+    const hintLines = (hint ?? '').split('\n').map((line) => `\n    ${line}`.trimEnd());
+    return `${placeOf(finding)}: ${severity}: ${message}${hint === undefined ? '' : hintLines.join('')}`;
   });
-  return `${[`${name}: ${countsOf(findings)}`, ...parts].join('\n')}\n`;
+  return `${[`${name}: ${countsOf(findings)}`, ...entries].join('\n')}\n`;
 }

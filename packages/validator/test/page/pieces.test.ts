@@ -6,9 +6,11 @@ import { markOf, piecesOf } from '../../src/page/pieces.js';
  * Renders each styled segment as its class names followed by its text in parentheses, such as
  * `key(hostname:) n1`.
  */
-function drawn(line: string, ...marks: Parameters<typeof piecesOf>[1]): string {
+function render(line: string, ...marks: Parameters<typeof piecesOf>[1]): string {
   return piecesOf(line, marks)
-    .map(({ text, names }) => (names.length === 0 ? text : `${names.join('+')}(${text})`))
+    .map(({ text, names: classNames }) =>
+      classNames.length === 0 ? text : `${classNames.join('+')}(${text})`,
+    )
     .join('');
 }
 
@@ -21,7 +23,7 @@ it.each([
   ['  [Service]', 'section(  [Service])'],
   ['url: http://a/#b', 'key(url:) http://a/#b'],
 ])('highlights %j', (line, expected) => {
-  expect(drawn(line)).toBe(expected);
+  expect(render(line)).toBe(expected);
 });
 
 it('combines the marks of findings with syntax highlighting', () => {
@@ -29,6 +31,6 @@ it('combines the marks of findings with syntax highlighting', () => {
 
   const finding = { severity: 'warning', line: 2, column: 1, endColumn: 8, message: '' } as const;
 
-  expect(drawn(line, markOf(finding))).toBe('key+warning(hostnme)key(:) n1');
-  expect(drawn(line, { from: 9, to: 40, name: 'error' })).toBe('key(hostnme:) error(n1)');
+  expect(render(line, markOf(finding))).toBe('key+warning(hostnme)key(:) n1');
+  expect(render(line, { from: 9, to: 40, name: 'error' })).toBe('key(hostnme:) error(n1)');
 });

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { countsOf, listedOf, markedOf, reportOf } from '../../src/page/report.js';
 
-const place = { rule: 'unknown-key', line: 2, column: 3 };
+const location = { rule: 'unknown-key', line: 2, column: 3 };
 
 it('includes locations, messages and hints in the report', () => {
   const findings = [
-    { severity: 'error', ...place, line: 0, message: 'no text' },
-    { severity: 'warning', ...place, message: 'no unit', hint: 'add:\n- name: a' },
+    { severity: 'error', ...location, line: 0, message: 'no text' },
+    { severity: 'warning', ...location, message: 'no unit', hint: 'add:\n- name: a' },
   ] as const;
 
   expect(reportOf('n1.yaml', findings)).toBe(`n1.yaml: 1 error, 1 warning
@@ -20,27 +20,39 @@ line 2, column 3: warning: no unit
 });
 
 it('uses singular and plural forms in counts', () => {
-  const finding = { severity: 'info', ...place, message: '' } as const;
+  const finding = { severity: 'info', ...location, message: '' } as const;
 
   expect(countsOf([finding])).toBe('1 note');
   expect(countsOf([finding, finding])).toBe('2 notes');
 });
 
 it('caps the list, so that identical findings do not crowd out different ones', () => {
-  const same = { severity: 'warning', ...place, message: 'no unit' } as const;
-  const other = { ...same, hint: 'add one' };
-  const others = Array.from({ length: 300 }, (_, i) => ({ ...same, message: `no ${i}` }));
-  const many = Array.from({ length: 1_000 }, () => same);
+  const baseFinding = { severity: 'warning', ...location, message: 'no unit' } as const;
+  const differentFinding = { ...baseFinding, hint: 'add one' };
+  const distinctFindings = Array.from({ length: 300 }, (_, i) => ({
+    ...baseFinding,
+    message: `no ${i}`,
+  }));
+  const identicalFindings = Array.from({ length: 1_000 }, () => baseFinding);
 
-  expect(listedOf([...many, other])).toEqual([...many.slice(0, 20), other]);
-  expect(listedOf(others)).toEqual(others.slice(0, 200));
+  expect(listedOf([...identicalFindings, differentFinding])).toEqual([
+    ...identicalFindings.slice(0, 20),
+    differentFinding,
+  ]);
+  expect(listedOf(distinctFindings)).toEqual(distinctFindings.slice(0, 200));
 });
 
 it('marks more identical findings in the editor than it lists', () => {
-  const same = { severity: 'warning', ...place, message: 'no unit' } as const;
-  const many = Array.from({ length: 1_000 }, (_, i) => ({ ...same, line: i + 1 }));
-  const other = { ...same, line: 1_001, message: 'no name' };
+  const baseFinding = { severity: 'warning', ...location, message: 'no unit' } as const;
+  const identicalFindings = Array.from({ length: 1_000 }, (_, i) => ({
+    ...baseFinding,
+    line: i + 1,
+  }));
+  const differentFinding = { ...baseFinding, line: 1_001, message: 'no name' };
 
-  expect(markedOf(many.slice(0, 30))).toEqual(many.slice(0, 30));
-  expect(markedOf([...many, other])).toEqual([...many.slice(0, 200), other]);
+  expect(markedOf(identicalFindings.slice(0, 30))).toEqual(identicalFindings.slice(0, 30));
+  expect(markedOf([...identicalFindings, differentFinding])).toEqual([
+    ...identicalFindings.slice(0, 200),
+    differentFinding,
+  ]);
 });

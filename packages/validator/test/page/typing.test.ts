@@ -9,8 +9,8 @@ it.each([
   ['  - name: etcd2.service', 4],
   ['  - core', 2],
   ['    [Service]', 4],
-])('indents the line after %j by %i spaces', (line, blanks) => {
-  expect(indentAfter(line)).toBe(' '.repeat(blanks));
+])('indents the line after %j by %i spaces', (line, spaces) => {
+  expect(indentAfter(line)).toBe(' '.repeat(spaces));
 });
 
 it('indents and outdents a block, and leaves empty lines empty', () => {
