@@ -21,7 +21,7 @@ export async function startEmbeddedStore(options: {
   readonly onFatal: (error: unknown) => void;
 }): Promise<EmbeddedStore> {
   const peerUrl = 'http://127.0.0.1:2380';
-  const words = [
+  const args = [
     ['--name', 'embedded'],
     ['--data-dir', options.dataDir],
     ['--listen-client-urls', 'http://127.0.0.1:0'],
@@ -33,11 +33,11 @@ export async function startEmbeddedStore(options: {
     ['--failover', 'quick'],
     options.enableV3 === true ? ['--enable-v3'] : [],
   ].flat();
-  const read = readConfig(words, {});
-  if (read.kind === 'exit') throw new ServerError('E_LISTEN', read.stderr);
+  const parsed = readConfig(args, {});
+  if (parsed.kind === 'exit') throw new ServerError('E_LISTEN', parsed.stderr);
   const started = await startMember({
     ...options,
-    config: read.config,
+    config: parsed.config,
     setLogLevel: () => undefined,
     dialMap: (host) => host,
     trusted: () => [],

@@ -7,7 +7,7 @@ import { runServer } from './server-main.js';
 
 const configBytesMax = 1024 * 1024;
 
-const notHere: ReadonlyMap<string | undefined, string> = new Map([
+const unsupportedSubcommands: ReadonlyMap<string | undefined, string> = new Map([
   [
     'gateway',
     'give clients the URLs of all members, or put a TCP load balancer in front of the members',
@@ -16,17 +16,17 @@ const notHere: ReadonlyMap<string | undefined, string> = new Map([
 ]);
 
 async function main(): Promise<void> {
-  const [, , ...words] = process.argv;
-  const instead = notHere.get(words[0]);
-  if (instead !== undefined) {
-    process.stderr.write(`etcd ${words[0] ?? ''} is not supported: ${instead}\n`);
+  const [, , ...args] = process.argv;
+  const alternative = unsupportedSubcommands.get(args[0]);
+  if (alternative !== undefined) {
+    process.stderr.write(`etcd ${args[0] ?? ''} is not supported: ${alternative}\n`);
     process.exit(2);
   }
-  const path = configFileOf(etcd, words, process.env);
-  await runServer(etcd, path === undefined ? undefined : await load(path));
+  const path = configFileOf(etcd, args, process.env);
+  await runServer(etcd, path === undefined ? undefined : await loadConfigFile(path));
 }
 
-async function load(path: string): Promise<ConfigFile> {
+async function loadConfigFile(path: string): Promise<ConfigFile> {
   try {
     const text = decodeText(await readLimited(path, configBytesMax));
     const { parseConfigText, readConfigFile } = await import('./config/config-file.js');

@@ -5,28 +5,28 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '@corral/kit';
 
-const roomBytes = 96 * 1024 * 1024;
+const headroomBytes = 96 * 1024 * 1024;
 const percentMin = 30;
 /** V8's own maximum. */
 const percentMax = 300;
-const lookEveryMs = 500;
+const pollIntervalMs = 500;
 
 /**
  * Applies for the rest of the process. V8 accepts only a percentage, so it is adjusted as the heap
  * size changes.
  */
 export function keepHeapRoom(clock: Clock): void {
-  let inForce = 0;
-  const set = (percent: number): void => {
-    if (percent !== inForce) setFlagsFromString(`--heap-growing-percent=${percent}`);
-    inForce = percent;
+  let currentPercent = 0;
+  const setPercent = (percent: number): void => {
+    if (percent !== currentPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
+    currentPercent = percent;
   };
   // Start with the minimum, because no timer runs while the member replays its log and the heap grows.
-  set(percentMin);
-  const look = (): void => set(growthPercent(getHeapStatistics().used_heap_size));
-  clock.every(lookEveryMs, look, { background: true });
+  setPercent(percentMin);
+  const adjust = (): void => setPercent(growthPercent(getHeapStatistics().used_heap_size));
+  clock.every(pollIntervalMs, adjust, { background: true });
 }
 
 export function growthPercent(heapBytes: number): number {
-  return Math.min(percentMax, Math.max(percentMin, Math.round((100 * roomBytes) / heapBytes)));
+  return Math.min(percentMax, Math.max(percentMin, Math.round((100 * headroomBytes) / heapBytes)));
 }

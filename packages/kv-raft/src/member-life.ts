@@ -16,7 +16,7 @@ import type { Backend } from './member/backend.js';
  * request timeout.
  */
 const quickGraceMs = 5_000;
-const handOverMs = 1_000;
+const transferTimeoutMs = 1_000;
 /**
  * While stopping, keep rejecting new requests until none has arrived for this long, up to
  * `drainTailMsMax`. Otherwise a request that is in transit when its connection closes would get no
@@ -25,9 +25,9 @@ const handOverMs = 1_000;
 const drainTailMs = 100;
 const drainTailMsMax = 1_000;
 /** About how long etcd takes to exit. During this time, v2 clients get a "server stopped" error. */
-const endMs = 100;
+const shutdownLingerMs = 100;
 /** The interval for polling for readiness and for pending requests. */
-const lookMs = 5;
+const pollIntervalMs = 5;
 
 /** Returns how long in-flight requests may take after a member is told to stop. */
 export function stopGraceMs(failover: Failover, electionTimeoutMs: number): number {
@@ -44,27 +44,27 @@ export type MemberLifeOptions = {
   readonly closeListeners?: () => Promise<void>;
 };
 
-const nothing = (): void => undefined;
-const nothingToEnd = (): Promise<void> => Promise.resolve();
+const noop = (): void => undefined;
+const asyncNoop = (): Promise<void> => Promise.resolve();
 
 export class MemberLife {
   readonly server: EtcdServer;
   readonly app: App;
   readonly v3: V3Service | undefined;
   readonly #storage: EtcdServerOptions['storage'];
-  readonly #ways: Required<Pick<MemberLifeOptions, 'refuseClients' | 'closeListeners'>>;
+  readonly #listenerHooks: Required<Pick<MemberLifeOptions, 'refuseClients' | 'closeListeners'>>;
   readonly #clock: Clock;
   #failure: { readonly error: unknown } | undefined;
   #isReady = false;
   #isRemoved = false;
-  #isEnding = false;
+  #isStopping = false;
 
   constructor(options: MemberLifeOptions) {
-    const { server, app, refuseClients = nothing, closeListeners = nothingToEnd } = options;
+    const { server, app, refuseClients = noop, closeListeners = asyncNoop } = options;
     // Do not capture `options` or `server` in a closure, because they hold all the recovered data.
     const { onFatal, onRemoved } = server;
     this.#storage = server.storage;
-    this.#ways = { refuseClients, closeListeners };
+    this.#listenerHooks = { refuseClients, closeListeners };
     this.#clock = server.clock;
     this.server = new EtcdServer({
       ...server,
@@ -102,7 +102,8 @@ export class MemberLife {
    */
   async ready(): Promise<void> {
     const { server } = this;
-    while (!server.isAnnounced || !(await server.backend.readBarrierV3()).ok) await this.#look();
+    while (!server.isAnnounced || !(await server.backend.readBarrierV3()).ok)
+      await this.#waitOrThrow();
     this.#isReady = true;
   }
 
@@ -110,36 +111,36 @@ export class MemberLife {
    * Resolves to true if, after `timeoutMs`, the member is not ready and too few members are
    * connected to elect a leader. Resolves to false once it is ready.
    */
-  async staysAlone(patienceMs: number): Promise<boolean> {
-    const deadline = this.#clock.now() + patienceMs;
+  async staysAlone(timeoutMs: number): Promise<boolean> {
+    const deadline = this.#clock.now() + timeoutMs;
     while (!this.#isReady) {
       if (this.#clock.now() >= deadline && this.server.isAlone) return true;
-      await this.#look();
+      await this.#waitOrThrow();
     }
     return false;
   }
 
   /** Transfers leadership and shuts down. In-flight requests get up to `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#isEnding = true;
-    if (this.server.backend.failover === 'etcd') await this.#stopAsEtcd(graceMs);
-    else await this.#stopWithCare(graceMs);
+    this.#isStopping = true;
+    if (this.server.backend.failover === 'etcd') await this.#stopLikeEtcd(graceMs);
+    else await this.#stopGracefully(graceMs);
   }
 
   /**
    * With the v3 API, clients are drained first and never notice the leadership transfer. Without
    * it, they are served until another member is the leader, and then get an error.
    */
-  async #stopAsEtcd(graceMs: number): Promise<void> {
+  async #stopLikeEtcd(graceMs: number): Promise<void> {
     const { app, v3, server } = this;
     // A removed member exits without draining its clients.
-    if (v3 !== undefined && !this.#isRemoved) await this.#letGo(v3, graceMs);
+    if (v3 !== undefined && !this.#isRemoved) await this.#drainClients(v3, graceMs);
     v3?.drain();
-    await server.handOver(Math.min(handOverMs, graceMs));
+    await server.handOver(Math.min(transferTimeoutMs, graceMs));
     await server.close();
     await this.#storage.close();
-    await this.#clock.sleep(endMs);
-    await this.#ways.closeListeners();
+    await this.#clock.sleep(shutdownLingerMs);
+    await this.#listenerHooks.closeListeners();
     app.endWatches();
     await app.close();
   }
@@ -149,44 +150,44 @@ export class MemberLife {
    * cluster. A v3 watch never finishes by itself, so it uses up the whole grace period. (etcd,
    * embed/etcd.go, stopServers)
    */
-  async #letGo(v3: V3Service, graceMs: number): Promise<void> {
+  async #drainClients(v3: V3Service, graceMs: number): Promise<void> {
     const deadline = this.#clock.now() + graceMs;
-    this.#ways.refuseClients();
+    this.#listenerHooks.refuseClients();
     v3.retire();
     const pending = (): number => this.app.pending + v3.pending;
-    while (pending() > 0 && this.#clock.now() < deadline) await this.#clock.sleep(lookMs);
+    while (pending() > 0 && this.#clock.now() < deadline) await this.#clock.sleep(pollIntervalMs);
   }
 
-  async #stopWithCare(graceMs: number): Promise<void> {
+  async #stopGracefully(graceMs: number): Promise<void> {
     const { app, v3, server } = this;
     const clock = this.#clock;
     const deadline = clock.now() + graceMs;
     app.drain();
     app.endWatches();
     v3?.drain();
-    await server.handOver(Math.min(handOverMs, graceMs));
+    await server.handOver(Math.min(transferTimeoutMs, graceMs));
     const pending = (): number => app.pending + (v3?.pending ?? 0);
     while (pending() > 0 && clock.now() < deadline) await clock.sleep(5);
-    await this.#turnAway(Math.min(deadline, clock.now() + drainTailMsMax));
+    await this.#rejectUntilQuiet(Math.min(deadline, clock.now() + drainTailMsMax));
     await server.close();
     await app.close();
-    await this.#ways.closeListeners();
+    await this.#listenerHooks.closeListeners();
     await this.#storage.close();
   }
 
-  async #look(): Promise<void> {
+  async #waitOrThrow(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.error;
-    if (this.#isEnding) throw new Error('the member stopped before it was ready');
-    await this.#clock.sleep(lookMs);
+    if (this.#isStopping) throw new Error('the member stopped before it was ready');
+    await this.#clock.sleep(pollIntervalMs);
   }
 
-  async #turnAway(deadline: number): Promise<void> {
+  async #rejectUntilQuiet(deadline: number): Promise<void> {
     const clock = this.#clock;
-    let before: number;
+    let rejectedBefore: number;
     do {
-      before = this.app.turnedAway;
+      rejectedBefore = this.app.turnedAway;
       const tailMs = Math.min(drainTailMs, Math.max(0, deadline - clock.now()));
       await new Promise<void>((resolve) => setAwakeTimer(clock, tailMs, resolve));
-    } while (this.app.turnedAway > before && clock.now() < deadline);
+    } while (this.app.turnedAway > rejectedBefore && clock.now() < deadline);
   }
 }

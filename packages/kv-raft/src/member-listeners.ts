@@ -31,8 +31,8 @@ export type ServerErrorCode =
 export class ServerError extends CodedError<ServerErrorCode> {}
 
 /** The connection limit of the `--listen-metrics-urls` listeners. */
-const figuresConnectionsMax = 20;
-const figurePaths = /^\/(metrics|health|livez|readyz)(?=[/?]|$)/;
+const metricsConnectionsMax = 20;
+const metricsPathPattern = /^\/(metrics|health|livez|readyz)(?=[/?]|$)/;
 
 /** Steps that undo a failed start. They run in reverse order. */
 export type CleanUp = (() => Promise<void> | void)[];
@@ -46,10 +46,10 @@ export type MemberListeners = {
   bindPeers(): Promise<void>;
   openToPeers(): void;
   /** Serves metrics and health checks on their dedicated addresses. */
-  serveFigures(life: MemberLife): void;
+  serveFigures(lifecycle: MemberLife): void;
   /** Serves the member probe on the client addresses, before clients are served. */
-  serveProbes(life: MemberLife): void;
-  serveClients(life: MemberLife, clock: Clock): void;
+  serveProbes(lifecycle: MemberLife): void;
+  serveClients(lifecycle: MemberLife, clock: Clock): void;
   /** Stops accepting client connections, and closes each open one after its current request. */
   refuse(): void;
   close(): Promise<void>;
@@ -58,23 +58,23 @@ export type MemberListeners = {
 /** Binds the client and metrics addresses. Rejects with `ServerError`. */
 export async function bindListeners(
   options: StartOptions,
-  cleanUp: CleanUp,
+  cleanup: CleanUp,
 ): Promise<MemberListeners> {
   const { config, dialMap } = options;
   const clientTls = openClientTls(options);
-  cleanUp.push(() => clientTls.close());
+  cleanup.push(() => clientTls.close());
   const peerTls = openPeerTls(options);
-  cleanUp.push(() => peerTls.close());
+  cleanup.push(() => peerTls.close());
   const clients = await bindClients(config, clientTls, 'listen-client-urls');
-  cleanUp.push(() => clients.close());
+  cleanup.push(() => clients.close());
   // As in etcd, if there are dedicated HTTP addresses, the other client addresses serve only gRPC.
-  const webClients =
+  const httpClients =
     config.listenClientHttpUrls.length === 0
       ? undefined
       : await bindClients(config, clientTls, 'listen-client-http-urls');
-  cleanUp.push(() => webClients?.close());
-  const figures = await bindFigures(config, clientTls);
-  cleanUp.push(() => figures.close());
+  cleanup.push(() => httpClients?.close());
+  const metricsListeners = await bindMetrics(config, clientTls);
+  cleanup.push(() => metricsListeners.close());
   let peers: readonly Server[] = [];
   return {
     clients,
@@ -90,37 +90,37 @@ export async function bindListeners(
     async bindPeers() {
       peers = await bindPeers(config, peerTls);
       for (const server of peers) {
-        server.on('connection', turnAway);
-        cleanUp.push(() => void server.close());
+        server.on('connection', dropConnection);
+        cleanup.push(() => void server.close());
       }
     },
     openToPeers() {
-      for (const server of peers) server.off('connection', turnAway);
+      for (const server of peers) server.off('connection', dropConnection);
     },
     serveFigures({ app }) {
-      figures.serve(figuresOnly(app.handle));
+      metricsListeners.serve(restrictToMetrics(app.handle));
     },
     serveProbes({ server: { backend }, v3 }) {
-      const web = webClients ?? clients;
-      web.serveEarly(memberProbePath, (_request, response) =>
-        answerProbe({ backend, v3: v3?.routes, serves: web.isServing }, response),
+      const httpListeners = httpClients ?? clients;
+      httpListeners.serveEarly(memberProbePath, (_request, response) =>
+        answerProbe({ backend, v3: v3?.routes, serves: httpListeners.isServing }, response),
       );
     },
     serveClients({ app, v3 }, clock) {
-      const fast = { answerer: app, clock };
-      if (webClients === undefined) clients.serve(app.handle, fast, v3?.take);
+      const fastPath = { answerer: app, clock };
+      if (httpClients === undefined) clients.serve(app.handle, fastPath, v3?.take);
       else {
-        clients.serve(hangUp, undefined, v3?.take);
-        webClients.serve(app.handle, fast);
+        clients.serve(dropHttpRequest, undefined, v3?.take);
+        httpClients.serve(app.handle, fastPath);
       }
     },
     refuse() {
       clients.refuse();
-      webClients?.refuse();
+      httpClients?.refuse();
     },
     async close() {
-      await Promise.all([clients.close(), webClients?.close()]);
-      await figures.close();
+      await Promise.all([clients.close(), httpClients?.close()]);
+      await metricsListeners.close();
       clientTls.close();
       peerTls.close();
     },
@@ -128,17 +128,17 @@ export async function bindListeners(
 }
 
 /** Until the member is running, close peer connections immediately, so that the peer redials soon. */
-function turnAway(socket: Socket): void {
+function dropConnection(socket: Socket): void {
   socket.destroy();
 }
 
 /** The HTTP handler of gRPC-only addresses. */
-const hangUp: RequestListener = ({ socket }) => void socket.destroy();
+const dropHttpRequest: RequestListener = ({ socket }) => void socket.destroy();
 
 /** Passes requests for metrics and health checks to `handle`, and responds to all others with 404. */
-function figuresOnly(handle: RequestListener): RequestListener {
+function restrictToMetrics(handle: RequestListener): RequestListener {
   return (request, response) => {
-    if (figurePaths.test(request.url ?? '')) handle(request, response);
+    if (metricsPathPattern.test(request.url ?? '')) handle(request, response);
     else sendPlain(response, 404, '404 page not found\n');
   };
 }
@@ -150,7 +150,7 @@ async function bindClients(
 ): Promise<ClientListeners> {
   const isForHttp = flag === 'listen-client-http-urls';
   const urls = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls;
-  const { connectionsPerAddress: mostPerAddress, headBytes } = config.limits;
+  const { connectionsPerAddress, headBytes } = config.limits;
   const descriptors = descriptorsMax();
   if (descriptors <= ownDescriptors) {
     throw new ServerError(
@@ -161,7 +161,7 @@ async function bindClients(
   }
   const limits = {
     most: descriptors - ownDescriptors,
-    mostPerAddress,
+    mostPerAddress: connectionsPerAddress,
     headBytes,
     http2: config.enableV3 && !isForHttp,
   };
@@ -176,11 +176,11 @@ async function bindClients(
  * Binds the addresses for monitoring tools, which may be reachable from networks that clients are
  * not allowed on.
  */
-async function bindFigures(
+async function bindMetrics(
   { listenMetricsUrls }: ServerConfig,
   tls: TlsFiles,
 ): Promise<ClientListeners> {
-  const limits = { most: figuresConnectionsMax, mostPerAddress: 0, headBytes: 0 };
+  const limits = { most: metricsConnectionsMax, mostPerAddress: 0, headBytes: 0 };
   try {
     return await ClientListeners.bind(listenMetricsUrls.map(listenAddress), limits, tls);
   } catch (error) {
@@ -196,7 +196,7 @@ async function bindPeers(config: ServerConfig, tls: TlsFiles): Promise<Server[]>
   }
 }
 
-const listenRefusals: ReadonlyMap<string, string> = new Map([
+const listenErrorMessages: ReadonlyMap<string, string> = new Map([
   ['EADDRINUSE', 'bind: address already in use. Stop the process that listens there'],
   ['EADDRNOTAVAIL', 'bind: cannot assign requested address. Assign the address to this machine'],
   ['EACCES', 'bind: permission denied. Allow the process to bind this port'],
@@ -205,12 +205,12 @@ const listenRefusals: ReadonlyMap<string, string> = new Map([
 
 function listenError(error: unknown, urls: readonly string[], flag: string): ServerError {
   const { address, port } = error as { readonly address?: string; readonly port?: number };
-  const where = address === undefined ? urls.join(',') : `${address}:${port ?? ''}`;
+  const location = address === undefined ? urls.join(',') : `${address}:${port ?? ''}`;
   const code = systemErrorCode(error);
-  const why = listenRefusals.get(code ?? '') ?? errorMessage(error);
-  const instead = `choose another address with -${flag}`;
-  return new ServerError('E_LISTEN', `listen tcp ${where}: ${why}, or ${instead}`, {
+  const reason = listenErrorMessages.get(code ?? '') ?? errorMessage(error);
+  const alternative = `choose another address with -${flag}`;
+  return new ServerError('E_LISTEN', `listen tcp ${location}: ${reason}, or ${alternative}`, {
     cause: error,
-    details: { address: where, errno: code },
+    details: { address: location, errno: code },
   });
 }

@@ -30,22 +30,25 @@ export async function runServer(program: Program, file?: ConfigFile): Promise<vo
     // flags.
     onLoaded: () => keepHeapRoom(systemClock),
     onFatal: (error) => server.fail(error),
-    onRemoved: (folders) =>
+    onRemoved: (dirs) =>
       server.exitLater({
         delayMs: removedGraceMs,
         code: config.removedExitCode,
-        explain: () => explainRemoval(options, folders),
+        explain: () => explainRemoval(options, dirs),
       }),
   };
   try {
-    server.started(await start(options, graceMs));
+    server.started(await startMemberOrProxy(options, graceMs));
   } catch (error) {
     if (!server.signal.aborted) server.fail(error);
   }
 }
 
 /** Returns a function that stops what was started. */
-async function start(options: StartOptions, graceMs: number): Promise<() => Promise<void>> {
+async function startMemberOrProxy(
+  options: StartOptions,
+  graceMs: number,
+): Promise<() => Promise<void>> {
   const started = await startMember(options);
   if (started.kind === 'member') return () => started.stop({ graceMs });
   const { runProxy } = await import('@corral/proxy');

@@ -57,9 +57,11 @@ export type BecomesProxy = { readonly kind: 'proxy'; readonly peerUrls: readonly
  * Starts a member and resolves when it is ready, or reports that the process must run as a proxy.
  * Rejects with a `CodedError`.
  */
-export async function startMember(given: StartOptions): Promise<RunningMember | BecomesProxy> {
-  const loggerFor = given.loggerFor ?? (() => given.logger);
-  const options = { ...given, loggerFor, config: await ownFolders(given) };
+export async function startMember(
+  startOptions: StartOptions,
+): Promise<RunningMember | BecomesProxy> {
+  const loggerFor = startOptions.loggerFor ?? (() => startOptions.logger);
+  const options = { ...startOptions, loggerFor, config: await resolveDataDirs(startOptions) };
   const { config, logger } = options;
   const { content, foreign } = inspectDataDir(config.dataDir);
   if (content === 'both') {
@@ -84,11 +86,11 @@ export async function startMember(given: StartOptions): Promise<RunningMember | 
   if (content === 'member' && config.proxy !== 'off') {
     logger.info('the server is already initialized as member before, starting as etcd member...');
   }
-  const cleanUp: CleanUp = [];
+  const cleanup: CleanUp = [];
   try {
-    return await start(options, content === 'member', cleanUp);
+    return await startLifecycle(options, content === 'member', cleanup);
   } catch (error) {
-    for (const undo of cleanUp.reverse()) await undo();
+    for (const undo of cleanup.reverse()) await undo();
     throw error;
   }
 }
@@ -97,72 +99,79 @@ export async function startMember(given: StartOptions): Promise<RunningMember | 
  * Returns the configuration with the directories to use. These are the configured ones, unless they
  * hold or once held the data of a real etcd.
  */
-async function ownFolders(options: StartOptions): Promise<ServerConfig> {
+async function resolveDataDirs(options: StartOptions): Promise<ServerConfig> {
   const { config } = options;
-  const wasTakenOver = (): boolean =>
+  const wasImported = (): boolean =>
     !['member', 'proxy'].some((name) => existsSync(join(config.dataDir, name))) &&
     existsSync(join(besideEtcd(config).dataDir, 'member'));
-  if (!isEtcdData(config) && !wasTakenOver()) return config;
+  if (!isEtcdData(config) && !wasImported()) return config;
   const { takeOver } = await import('./etcd-data/take-over.js');
   return { ...config, ...(await takeOver(options)) };
 }
 
-type Options = StartOptions & { readonly loggerFor: (name: LogPackage) => Logger };
+type ResolvedOptions = StartOptions & { readonly loggerFor: (name: LogPackage) => Logger };
 
-async function start(
-  options: Options,
-  restart: boolean,
-  cleanUp: CleanUp,
+async function startLifecycle(
+  options: ResolvedOptions,
+  isRestart: boolean,
+  cleanup: CleanUp,
 ): Promise<RunningMember | BecomesProxy> {
   const { config, logger, loggerFor } = options;
   for (const line of settingsOf(config)) logger.info(line);
   const metrics = new MemberMetrics();
-  const folder = folderOf(options, metrics);
-  const lock = await holdDataDir(folder, options.onFatal);
-  cleanUp.push(() => lock.release());
-  const listeners = await bindListeners(options, cleanUp);
-  if (restart) warnIgnored(options);
-  const plan = restart
+  const dataDirOptions = toDataDirOptions(options, metrics);
+  const lock = await holdDataDir(dataDirOptions, options.onFatal);
+  cleanup.push(() => lock.release());
+  const listeners = await bindListeners(options, cleanup);
+  if (isRestart) warnIgnored(options);
+  const plan = isRestart
     ? undefined
     : await resolveBootstrap({ ...options, logger: loggerFor('discovery') }, listeners.dialling);
   if (plan?.kind === 'proxy') {
-    for (const undo of cleanUp.splice(0).reverse()) await undo();
+    for (const undo of cleanup.splice(0).reverse()) await undo();
     return plan;
   }
   await listeners.bindPeers();
   if (plan !== undefined) {
-    await beginMember(folder, plan, config);
+    await beginMember(dataDirOptions, plan, config);
     await DiscoveryState.forget(config);
   }
-  const held = { ...folder, confirmHeld: () => lock.confirm() };
-  const { storage, recovered: found } = await openMember(held, () => lock.release());
-  cleanUp.push(() => storage.close());
+  const lockedOptions = { ...dataDirOptions, confirmHeld: () => lock.confirm() };
+  const { storage, recovered: stored } = await openMember(lockedOptions, () => lock.release());
+  cleanup.push(() => storage.close());
   const recovered =
-    restart && config.forceNewCluster
-      ? await forceNewCluster(found, storage, logger, config.initialAdvertisePeerUrls)
-      : found;
+    isRestart && config.forceNewCluster
+      ? await forceNewCluster(stored, storage, logger, config.initialAdvertisePeerUrls)
+      : stored;
   const { clusterId, memberId } = recovered.identity;
-  logger.info(restart ? 'restarting member' : 'starting member', {
+  logger.info(isRestart ? 'restarting member' : 'starting member', {
     name: config.name,
     memberId,
     clusterId,
     commit: recovered.hardState.commit,
   });
   const seeds = plan?.members ?? [];
-  const life = await makeLife({ options, listeners, seeds, recovered, storage, metrics });
+  const lifecycle = await createLifecycle({
+    options,
+    listeners,
+    seeds,
+    recovered,
+    storage,
+    metrics,
+  });
   options.onLoaded?.();
-  await life.start();
+  await lifecycle.start();
   const stop: Stop = ({ graceMs }) => {
-    cleanUp.length = 0;
-    return life.stop(graceMs);
+    cleanup.length = 0;
+    return lifecycle.stop(graceMs);
   };
   options.onRunning?.(stop);
   const clientUrls = listeners.clients.addresses.map(urlOf);
-  await serve(life, listeners, { ...options, clientUrls });
+  await serve(lifecycle, listeners, { ...options, clientUrls });
   return {
     kind: 'member',
     clientUrls,
-    peerUrls: listeners.peers.map((one) => urlOf(addressOf(one))),
+    peerUrls: listeners.peers.map((listener) => urlOf(addressOf(listener))),
     memberId,
     clusterId,
     stop,
@@ -174,26 +183,33 @@ async function start(
  * without a quorum.
  */
 async function serve(
-  life: MemberLife,
+  lifecycle: MemberLife,
   listeners: MemberListeners,
-  { config, clock, logger, clientUrls }: Options & { readonly clientUrls: readonly string[] },
+  {
+    config,
+    clock,
+    logger,
+    clientUrls,
+  }: ResolvedOptions & { readonly clientUrls: readonly string[] },
 ): Promise<void> {
   const { servesAlone, startsAlone, electionMs } = config;
-  listeners.serveFigures(life);
-  listeners.serveProbes(life);
-  if (servesAlone) listeners.serveClients(life, clock);
-  const ready = life.ready().then(() => {
-    if (!servesAlone) listeners.serveClients(life, clock);
+  listeners.serveFigures(lifecycle);
+  listeners.serveProbes(lifecycle);
+  if (servesAlone) listeners.serveClients(lifecycle, clock);
+  const ready = lifecycle.ready().then(() => {
+    if (!servesAlone) listeners.serveClients(lifecycle, clock);
     logger.info('ready to serve client requests', { clientUrls });
   });
   // Avoid an unhandled rejection. A member that stops also reports that in other ways.
   ready.catch(() => undefined);
-  if (!startsAlone || !(await life.staysAlone(electionMs))) return ready;
-  const what = servesAlone ? 'serving clients without a leader' : 'clients must wait for a quorum';
-  logger.warn(`${what}: too few members are connected`, { clientUrls });
+  if (!startsAlone || !(await lifecycle.staysAlone(electionMs))) return ready;
+  const consequence = servesAlone
+    ? 'serving clients without a leader'
+    : 'clients must wait for a quorum';
+  logger.warn(`${consequence}: too few members are connected`, { clientUrls });
 }
 
-function folderOf(options: Options, metrics: MemberMetrics): DataDirOptions {
+function toDataDirOptions(options: ResolvedOptions, metrics: MemberMetrics): DataDirOptions {
   const { config, clock, pid, loggerFor } = options;
   const { dataDir, walDir, diskReserveBytes: reserveBytes, maxSnapshots, maxWals } = config;
   const settings = { dataDir, walDir, reserveBytes, maxSnapshots, maxWals };
@@ -208,8 +224,8 @@ function warnIgnored({ config, logger }: StartOptions): void {
   }
 }
 
-type Parts = {
-  readonly options: Options;
+type MemberComponents = {
+  readonly options: ResolvedOptions;
   readonly listeners: MemberListeners;
   /** The members that a new member learned about during bootstrap. */
   readonly seeds: readonly BootstrapMember[];
@@ -218,8 +234,8 @@ type Parts = {
   readonly metrics: MemberMetrics;
 };
 
-async function makeLife(parts: Parts): Promise<MemberLife> {
-  const { options, listeners, metrics } = parts;
+async function createLifecycle(components: MemberComponents): Promise<MemberLife> {
+  const { options, listeners, metrics } = components;
   const { config, clock, prng, loggerFor } = options;
   const hasher = new BcryptHasher();
   const v3Options = {
@@ -238,8 +254,8 @@ async function makeLife(parts: Parts): Promise<MemberLife> {
   // Do not await anything between here and the creation of the transport. A peer that connected in
   // between would get no response.
   listeners.openToPeers();
-  const life: MemberLife = new MemberLife({
-    server: serverOptions(parts, v3?.machine, () => life.server.backend),
+  const lifecycle: MemberLife = new MemberLife({
+    server: serverOptions(components, v3?.machine, () => lifecycle.server.backend),
     app: {
       logger: loggerFor('etcdhttp'),
       corsOrigins: config.corsOrigins,
@@ -255,15 +271,15 @@ async function makeLife(parts: Parts): Promise<MemberLife> {
     refuseClients: () => listeners.refuse(),
     closeListeners: () => listeners.close(),
   });
-  return life;
+  return lifecycle;
 }
 
 function serverOptions(
-  parts: Parts,
+  components: MemberComponents,
   v3: Machine | undefined,
   backend: () => Backend,
 ): EtcdServerOptions {
-  const { options, listeners, seeds, recovered, storage, metrics } = parts;
+  const { options, listeners, seeds, recovered, storage, metrics } = components;
   const { config, clock, prng, logger, loggerFor } = options;
   // The closures below live as long as the member, so they must not capture `recovered`.
   const { identity } = recovered;
@@ -337,11 +353,12 @@ function advertisedClientUrls(
   listeners: ClientListeners,
   logger: Logger,
 ): readonly string[] {
-  const given = config.advertiseClientUrls;
-  const useless = (url: string): boolean => /\/\/(0\.0\.0\.0|\[::\])[:/]/.test(url);
-  const missing = !config.advertiseClientUrlsGiven || given.some(useless);
+  const configured = config.advertiseClientUrls;
+  const isWildcard = (url: string): boolean => /\/\/(0\.0\.0\.0|\[::\])[:/]/.test(url);
+  const needsReplacement = !config.advertiseClientUrlsGiven || configured.some(isWildcard);
   const peerUrl = config.initialAdvertisePeerUrls[0];
-  if (config.discovery === undefined || !missing || peerUrl === undefined) return given;
+  if (config.discovery === undefined || !needsReplacement || peerUrl === undefined)
+    return configured;
   const { hostname } = new URL(peerUrl);
   const urls = listeners.addresses.map(({ port, secure }) => {
     return `${secure ? 'https' : 'http'}://${hostname}:${port}`;

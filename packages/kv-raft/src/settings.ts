@@ -29,21 +29,21 @@ export type StoreKind = 'corral' | 'etcd';
 
 /** All flags by their current and former names, including those that have no effect in Corral. */
 const flags = new Map(
-  [...etcd2WithV3.flags, ...etcd.flags].flatMap((one) =>
-    [one.name, one.formerly ?? one.name].map((name) => [name, one] as const),
+  [...etcd2WithV3.flags, ...etcd.flags].flatMap((flag) =>
+    [flag.name, flag.formerly ?? flag.name].map((name) => [name, flag] as const),
   ),
 );
-const nameOf = new Map([...flags.keys()].map((name) => [variableOf(name), name]));
-const isOfEtcd = ({ group }: Flag): boolean => !/corral|limits/.test(group);
+const flagNamesByVariable = new Map([...flags.keys()].map((name) => [variableOf(name), name]));
+const isEtcdFlag = ({ group }: Flag): boolean => !/corral|limits/.test(group);
 
-const ofOldEtcd = new Set([
+const legacyFlagNames = new Set([
   ...etcd2WithV3.refused,
   ...etcd2WithV3.ignored,
   ...etcd2WithV3.legacyAddresses.keys(),
   'unsupported-arch',
 ]);
 
-const ofOneMember =
+const perMemberFlagPattern =
   /^(name|version|(data|wal)-dir|config-file|proxy|force-new-cluster|listen-.*|initial-(?!election).*|advertise-.*|discovery.*|.*-file|log-outputs?)$/;
 
 /** Returns the flag name for a flag or its environment variable: `max-txn-ops` for `ETCD_MAX_TXN_OPS`. */
@@ -51,41 +51,42 @@ export function settingNamed(text: string): string {
   const name = /^ETCD_[A-Z0-9_]+$/.test(text)
     ? text.replace('ETCD_', '').toLowerCase().replaceAll('_', '-')
     : text.replace(/^--?/, '');
-  return nameOf.get(variableOf(name)) ?? name;
+  return flagNamesByVariable.get(variableOf(name)) ?? name;
 }
 
 export { variableOf };
 
 export function judgeSetting(name: string, value: string, store: StoreKind): Judgement {
   // The store itself reports how it handles the flags of older etcd versions.
-  if (ofOldEtcd.has(name)) return { kind: 'own' };
+  if (legacyFlagNames.has(name)) return { kind: 'own' };
   const flag = flags.get(name);
   if (flag === undefined || name === 'version') {
-    const names = [...flags.keys()].filter((one) => !ofOneMember.test(one));
+    const names = [...flags.keys()].filter((flagName) => !perMemberFlagPattern.test(flagName));
     return { kind: 'unknown', nearest: nearestName(name, names) };
   }
-  if (ofOneMember.test(name)) return { kind: 'own' };
-  const wanted = value === '' ? undefined : wantedFor(flag, value);
-  if (wanted !== undefined) return { kind: 'wrong', wanted };
+  if (perMemberFlagPattern.test(name)) return { kind: 'own' };
+  const expectedFormat = value === '' ? undefined : validateValue(flag, value);
+  if (expectedFormat !== undefined) return { kind: 'wrong', wanted: expectedFormat };
   if (store === 'etcd') {
-    return isOfEtcd(flag)
+    return isEtcdFlag(flag)
       ? { kind: 'counts' }
       : { kind: 'idle', why: 'real etcd does not have this setting' };
   }
   if (name === 'enable-v2' && parseGoBoolean(value) === false) {
     return { kind: 'idle', why: 'the members of a cluster always serve the v2 API' };
   }
-  const why = flag.kind === 'features' ? whyFeatures(value) : (flag.idle ?? flag.missing);
-  return why === undefined ? { kind: 'counts' } : { kind: 'idle', why };
+  const reason =
+    flag.kind === 'features' ? explainIneffectiveFeatures(value) : (flag.idle ?? flag.missing);
+  return reason === undefined ? { kind: 'counts' } : { kind: 'idle', why: reason };
 }
 
 /** Whether etcd2 reads a setting only with `--enable-v3`. */
 export function needsV3(name: string): boolean {
-  return flags.has(name) && name !== 'enable-v2' && !etcd2.flags.some((one) => one.name === name);
+  return flags.has(name) && name !== 'enable-v2' && !etcd2.flags.some((flag) => flag.name === name);
 }
 
 /** Returns why the changed feature gates have no effect in Corral, if any are changed. */
-function whyFeatures(text: string): string | undefined {
+function explainIneffectiveFeatures(text: string): string | undefined {
   const reasons = new Set(changedFeatures(text).map(({ idle = '' }) => idle));
   return reasons.size === 0 ? undefined : [...reasons].join('; ');
 }
@@ -97,7 +98,7 @@ function whyFeatures(text: string): string | undefined {
 export function contradictionIn(variables: ReadonlyMap<string, string>): string | undefined {
   const environment = Object.fromEntries(
     [...variables].filter(([variable, value]) => {
-      const name = nameOf.get(variable);
+      const name = flagNamesByVariable.get(variable);
       return name !== undefined && judgeSetting(name, value, 'corral').kind === 'counts';
     }),
   );
@@ -110,7 +111,7 @@ export function contradictionIn(variables: ReadonlyMap<string, string>): string 
 }
 
 /** Returns a description of the expected format if `value` is invalid, and otherwise undefined. */
-function wantedFor({ kind, choices = [] }: Flag, value: string): string | undefined {
+function validateValue({ kind, choices = [] }: Flag, value: string): string | undefined {
   switch (kind) {
     case 'number':
       return parseGoUnsigned(value) === undefined ? 'a non-negative integer' : undefined;
@@ -123,17 +124,17 @@ function wantedFor({ kind, choices = [] }: Flag, value: string): string | undefi
     case 'choice':
       return choices.includes(value) ? undefined : choices.join(' or ');
     case 'features':
-      return wantedFeatures(value);
+      return validateFeatures(value);
     case 'urls':
     case 'text':
       return undefined;
   }
 }
 
-function wantedFeatures(text: string): string | undefined {
+function validateFeatures(text: string): string | undefined {
   try {
-    const useless = changedFeatures(text).find(({ missing }) => missing !== undefined);
-    return useless && `a list without ${useless.name}: ${useless.missing ?? ''}`;
+    const unsupported = changedFeatures(text).find(({ missing }) => missing !== undefined);
+    return unsupported && `a list without ${unsupported.name}: ${unsupported.missing ?? ''}`;
   } catch {
     return `NAME=true or NAME=false, where NAME is one of ${featureNames}`;
   }

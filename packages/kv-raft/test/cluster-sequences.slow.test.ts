@@ -20,35 +20,38 @@ import { cleanEnvironment, endChild, etcdFound } from './support/programs.js';
 
 type Cluster = AsyncDisposable & { readonly urls: readonly string[] };
 /** An address that nothing listens on. A member is added there to probe whether the cluster accepts changes. */
-const trialUrl = 'http://127.0.0.1:9';
+const probeUrl = 'http://127.0.0.1:9';
 
-type Start = (members: readonly ClusterMember[], strict: boolean) => Promise<() => Promise<void>>;
+type StartMembers = (
+  members: readonly ClusterMember[],
+  strict: boolean,
+) => Promise<() => Promise<void>>;
 
-const startOurs: Start = async (members, strict) => {
+const startCorral: StartMembers = async (members, strict) => {
   const started = await Promise.all(
-    members.map(({ words }) =>
-      startMember(startOptions([...words, `-strict-reconfig-check=${strict}`], new RecordingLog())),
+    members.map(({ words: args }) =>
+      startMember(startOptions([...args, `-strict-reconfig-check=${strict}`], new RecordingLog())),
     ),
   );
   return async () => {
     await Promise.all(
-      started.flatMap((one) => (one.kind === 'member' ? [one.stop({ graceMs: 0 })] : [])),
+      started.flatMap((member) => (member.kind === 'member' ? [member.stop({ graceMs: 0 })] : [])),
     );
   };
 };
 
-const startTheirs: Start = (members, strict) => {
-  const children = members.map(({ words }) => {
-    const flags = words.map((word) => word.replace(/^-(?=[a-z])/, '--'));
-    const more = ['--enable-v2', '--unsafe-no-fsync', `--strict-reconfig-check=${strict}`];
-    return spawn('etcd', [...flags, ...more], { stdio: 'ignore', env: cleanEnvironment() });
+const startRealEtcd: StartMembers = (members, strict) => {
+  const children = members.map(({ words: args }) => {
+    const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
+    const extraArgs = ['--enable-v2', '--unsafe-no-fsync', `--strict-reconfig-check=${strict}`];
+    return spawn('etcd', [...flags, ...extraArgs], { stdio: 'ignore', env: cleanEnvironment() });
   });
   return Promise.resolve(async () => {
     await Promise.all(children.map((child) => endChild(child, 'SIGKILL')));
   });
 };
 
-async function clusterOf(start: Start, strict: boolean): Promise<Cluster> {
+async function startCluster(start: StartMembers, strict: boolean): Promise<Cluster> {
   const directory = await temporaryDirectory();
   const members = await planCluster(directory.path, ['a', 'b', 'c']);
   const urls = members.map(({ url }) => url);
@@ -76,12 +79,12 @@ async function clusterOf(start: Start, strict: boolean): Promise<Cluster> {
 }
 
 async function hasLeader(url: string): Promise<boolean> {
-  const answer = await get(url, '/v2/members/leader').catch(() => undefined);
-  return answer?.status === 200;
+  const response = await get(url, '/v2/members/leader').catch(() => undefined);
+  return response?.status === 200;
 }
 
 /** Returns true if every member lists exactly a, b and c. A follower may learn of a change late. */
-async function listThree(urls: readonly string[]): Promise<true | undefined> {
+async function allListThreeMembers(urls: readonly string[]): Promise<true | undefined> {
   for (const url of urls) {
     const { body } = (await get(url, '/v2/members').catch(() => undefined)) ?? { body: '' };
     const names = Array.from(body.matchAll(/"name":"(.*?)"/g), ([, name]) => name);
@@ -91,9 +94,9 @@ async function listThree(urls: readonly string[]): Promise<true | undefined> {
 }
 
 /** Returns the IDs of leftover probe members, whose addition was acknowledged late or whose removal failed. */
-async function listNameless(url: string): Promise<readonly string[]> {
+async function listProbeMembers(url: string): Promise<readonly string[]> {
   const members = await membersOf(url);
-  return members.flatMap(({ id, peerURLs }) => (peerURLs.includes(trialUrl) ? [id] : []));
+  return members.flatMap(({ id, peerURLs }) => (peerURLs.includes(probeUrl) ? [id] : []));
 }
 
 /**
@@ -105,16 +108,16 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
     const removed = await exchange(urls[0]!, { method: 'DELETE', path: `/v2/members/${id}` });
     return removed.status === 204;
   };
-  for (const id of await listNameless(urls[0]!)) await remove(id);
-  if ((await listThree(urls)) === undefined) return undefined;
+  for (const id of await listProbeMembers(urls[0]!)) await remove(id);
+  if ((await allListThreeMembers(urls)) === undefined) return undefined;
   const headers = { 'Content-Type': 'application/json' };
-  const body = JSON.stringify({ peerURLs: [trialUrl] });
-  const ask = { method: 'POST', path: '/v2/members', headers, body };
-  const added = await exchange(urls[0]!, ask);
+  const body = JSON.stringify({ peerURLs: [probeUrl] });
+  const request = { method: 'POST', path: '/v2/members', headers, body };
+  const added = await exchange(urls[0]!, request);
   if (added.status !== 201) return undefined;
   const { id } = JSON.parse(added.body) as { readonly id: string };
   if (!(await remove(id))) return undefined;
-  await poll(() => listThree(urls), {
+  await poll(() => allListThreeMembers(urls), {
     what: 'all members to see the removal',
     timeoutMs: 10_000,
     clock: systemClock,
@@ -123,47 +126,50 @@ async function isReady(urls: readonly string[]): Promise<true | undefined> {
 }
 
 /** Keeps only the status line of marked steps, whose response text differs between etcd and Corral. */
-function statusesOfMarked(sequence: Sequence): Sequence {
-  const answers = sequence.steps.map((step) =>
+function trimMarkedToStatus(sequence: Sequence): Sequence {
+  const responses = sequence.steps.map((step) =>
     step.answer.slice(0, isMarked(step) ? 1 : undefined),
   );
-  return withAnswers(sequence, answers);
+  return withAnswers(sequence, responses);
 }
 
-const servers: readonly (readonly [string, Start, boolean, boolean])[] = [
-  ['etcd 3.4', startTheirs, etcdFound, false],
-  ['Corral etcd2', startOurs, true, true],
+const servers: readonly (readonly [string, StartMembers, boolean, boolean])[] = [
+  ['etcd 3.4', startRealEtcd, etcdFound, false],
+  ['Corral etcd2', startCorral, true, true],
 ];
 
 describe.each(['lax', 'strict'])('cluster/%s.txt', (name) => {
   const path = join(import.meta.dirname, 'sequences/cluster', `${name}.txt`);
   const read = (): readonly Sequence[] => parseSequences(readFileSync(path, 'utf8'));
 
-  describe.each(servers.filter(([, , isThere]) => isThere))(
+  describe.each(servers.filter(([, , isAvailable]) => isAvailable))(
     '%s',
-    (_name, start, _there, isOurs) => {
+    (_name, start, _isAvailable, isCorral) => {
       let cluster: Cluster | undefined;
       let player: ClusterPlayer;
-      const told: Sequence[] = [];
+      const played: Sequence[] = [];
 
       beforeAll(async () => {
-        cluster = await clusterOf(start, name === 'strict');
+        cluster = await startCluster(start, name === 'strict');
         player = await ClusterPlayer.on(cluster.urls[0]!);
       });
       afterAll(async () => {
         await cluster?.[Symbol.asyncDispose]();
-        record(path, told, (step) => (isOurs ? !etcdFound || isMarked(step) : !isMarked(step)));
+        record(path, played, (step) => (isCorral ? !etcdFound || isMarked(step) : !isMarked(step)));
       });
 
-      it.each(read().map((one) => [one.name, one] as const))('%s', async (_title, sequence) => {
-        const answers = await player.play(sequence);
+      it.each(read().map((sequence) => [sequence.name, sequence] as const))(
+        '%s',
+        async (_title, sequence) => {
+          const responses = await player.play(sequence);
 
-        const answered = withAnswers(sequence, answers);
-        told.push(answered);
-        if (recording) return;
-        if (isOurs) expect(answered).toEqual(sequence);
-        else expect(statusesOfMarked(answered)).toEqual(statusesOfMarked(sequence));
-      });
+          const actual = withAnswers(sequence, responses);
+          played.push(actual);
+          if (recording) return;
+          if (isCorral) expect(actual).toEqual(sequence);
+          else expect(trimMarkedToStatus(actual)).toEqual(trimMarkedToStatus(sequence));
+        },
+      );
     },
   );
 });

@@ -40,26 +40,26 @@ const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 /** Longer than any parser should take, even while other tests are running. */
 const slowMs = 1_000;
 
-const edges = [0, 1, 0x7f, 0x80, 0xff];
+const edgeBytes = [0, 1, 0x7f, 0x80, 0xff];
 
 /** Changes, deletes or duplicates a few bytes, or truncates the input. */
-function changed(bytes: Buffer, prng: Prng): Buffer {
+function mutate(bytes: Buffer, prng: Prng): Buffer {
   let result = Buffer.from(bytes);
   for (let i = 1 + prng.below(3); i > 0; i -= 1) {
-    const at = prng.below(result.length + 1);
-    const many = 1 + prng.below(8);
+    const offset = prng.below(result.length + 1);
+    const spanLength = 1 + prng.below(8);
     switch (prng.below(5)) {
       case 0:
-        result = result.subarray(0, at);
+        result = result.subarray(0, offset);
         break;
       case 1:
-        result = Buffer.concat([result.subarray(0, at), result.subarray(at + many)]);
+        result = Buffer.concat([result.subarray(0, offset), result.subarray(offset + spanLength)]);
         break;
       case 2:
-        result = Buffer.concat([result.subarray(0, at + many), result.subarray(at)]);
+        result = Buffer.concat([result.subarray(0, offset + spanLength), result.subarray(offset)]);
         break;
       default:
-        if (at < result.length) result[at] = edges[prng.below(8)] ?? prng.below(256);
+        if (offset < result.length) result[offset] = edgeBytes[prng.below(8)] ?? prng.below(256);
     }
   }
   return result;
@@ -68,30 +68,30 @@ function changed(bytes: Buffer, prng: Prng): Buffer {
 type Parser = (bytes: Buffer) => unknown;
 
 /** Returns up to five failures: errors without a code, and slow runs. */
-async function faults(
+async function fuzz(
   samples: readonly Buffer[],
   parse: Parser,
-  times = rounds,
+  iterations = rounds,
 ): Promise<string[]> {
   const prng = seededPrng(seed);
-  const told: string[] = [];
-  for (let i = 0; i < times && told.length < 5; i += 1) {
+  const failures: string[] = [];
+  for (let i = 0; i < iterations && failures.length < 5; i += 1) {
     const sample = samples[prng.below(samples.length)] ?? Buffer.alloc(0);
-    const bytes = changed(sample, prng);
+    const bytes = mutate(sample, prng);
     const startedAt = performance.now();
     try {
       await parse(bytes);
     } catch (error) {
       const { code } = error as { readonly code?: unknown };
-      const isOwn = typeof code === 'string' && /^E_[A-Z_]+$/.test(code);
-      if (!isOwn) told.push(`${String(error)} at ${bytes.toString('hex')}`);
+      const isCoded = typeof code === 'string' && /^E_[A-Z_]+$/.test(code);
+      if (!isCoded) failures.push(`${String(error)} at ${bytes.toString('hex')}`);
     }
-    if (performance.now() - startedAt > slowMs) told.push(`slow: ${bytes.toString('hex')}`);
+    if (performance.now() - startedAt > slowMs) failures.push(`slow: ${bytes.toString('hex')}`);
   }
-  return told;
+  return failures;
 }
 
-const texts = (...lines: readonly string[]): Buffer[] => lines.map((line) => Buffer.from(line));
+const toBuffers = (...lines: readonly string[]): Buffer[] => lines.map((line) => Buffer.from(line));
 const id = { session: 7, sequence: 3, low: 2 };
 const content = { path: '/1/a/b', value: 'value', dir: false, expiration: 5, refresh: false };
 const commands = [
@@ -136,47 +136,48 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     const read = (bytes: Buffer): void => {
       const [type = 0] = bytes;
       const payload = bytes.subarray(1);
-      const reader = new FrameReader((found, body) => {
-        if (decodeMessage(found, body, link) === undefined) decodeHostMessage(found, body);
+      const reader = new FrameReader((frameKind, body) => {
+        if (decodeMessage(frameKind, body, link) === undefined) decodeHostMessage(frameKind, body);
       });
       reader.push(Buffer.concat([frameHead(type, [payload]), payload]));
     };
 
-    expect(await faults(samples, read)).toEqual([]);
+    expect(await fuzz(samples, read)).toEqual([]);
   });
 
   it('handles a mutated frame stream', async () => {
     const stream = frames.flatMap(({ type, parts }) => [frameHead(type, parts), ...parts]);
 
     expect(
-      await faults([Buffer.concat(stream)], (bytes) =>
-        new FrameReader(() => undefined).push(bytes),
-      ),
+      await fuzz([Buffer.concat(stream)], (bytes) => new FrameReader(() => undefined).push(bytes)),
     ).toEqual([]);
   });
 
   it('handles mutated handshakes', async () => {
     const meta = { index: 1, term: 1, voters: ['a'] };
     const hello = { protocol: 1, clusterId: 'c', ...link, snapshot: { term: 1, meta } };
-    const samples = texts(JSON.stringify(hello), '{"ok":false,"reason":"removed","message":"x"}');
+    const samples = toBuffers(
+      JSON.stringify(hello),
+      '{"ok":false,"reason":"removed","message":"x"}',
+    );
 
-    expect(await faults(samples, (bytes) => decodeHello(bytes))).toEqual([]);
-    expect(await faults(samples, (bytes) => decodeHelloAnswer(bytes))).toEqual([]);
+    expect(await fuzz(samples, (bytes) => decodeHello(bytes))).toEqual([]);
+    expect(await fuzz(samples, (bytes) => decodeHelloAnswer(bytes))).toEqual([]);
     expect(frameType.hello).toBe(1);
   });
 
   it('can apply every mutated command that a leader would accept', async () => {
     const store = new Store({ namespaces: ['/0', '/1'] });
     const apply = (bytes: Buffer): void => {
-      const isGood = isRequest(bytes);
-      if (!isGood) return;
+      const isValid = isRequest(bytes);
+      if (!isValid) return;
       const request = decodeRequest(bytes);
       if (request.kind === 'expire') store.expire(request.now);
       else if (request.kind !== 'barrier') store.apply(request);
     };
 
-    expect(await faults(commands, apply)).toEqual([]);
-    expect(await faults(commands, (bytes) => decodeRequest(bytes))).toEqual([]);
+    expect(await fuzz(commands, apply)).toEqual([]);
+    expect(await fuzz(commands, (bytes) => decodeRequest(bytes))).toEqual([]);
   });
 
   it('handles mutated WAL records', async () => {
@@ -186,24 +187,31 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     await save(storage, [entries(4, 6, 1)], hard(1, 5));
     await snapshot(storage, { index: 5, term: 1 }, 'state');
     await storage.close();
-    const places = recordsIn(disk, await lastIn(disk));
-    const whole = disk.bytes(places[0]!.path);
+    const locations = recordsIn(disk, await lastIn(disk));
+    const segment = disk.bytes(locations[0]!.path);
     const replay = async (payload: Buffer): Promise<void> => {
-      const place = places[payload.length % places.length]!;
-      const record = readRecord(whole, place.offset)!;
-      const head = Buffer.from(whole.subarray(place.offset, place.offset + 17));
-      head.writeUInt32BE(payload.length, 0);
-      const body = Buffer.concat([head, payload]);
+      const location = locations[payload.length % locations.length]!;
+      const record = readRecord(segment, location.offset)!;
+      const header = Buffer.from(segment.subarray(location.offset, location.offset + 17));
+      header.writeUInt32BE(payload.length, 0);
+      const body = Buffer.concat([header, payload]);
       const tail = Buffer.alloc(recordTailBytes);
       tail.writeUInt32BE(crc32(body));
       expect(record.length).toBeGreaterThan(0);
-      const bytes = Buffer.concat([whole.subarray(0, place.offset), body, tail, Buffer.alloc(64)]);
+      const bytes = Buffer.concat([
+        segment.subarray(0, location.offset),
+        body,
+        tail,
+        Buffer.alloc(64),
+      ]);
       const readFile = (): Promise<FileContent> => Promise.resolve(contentOf(bytes));
       await replayLog(diskWith(disk, { readFile }), walFolder);
     };
-    const payloads = places.map(({ offset }) => Buffer.from(readRecord(whole, offset)!.payload));
+    const payloads = locations.map(({ offset }) =>
+      Buffer.from(readRecord(segment, offset)!.payload),
+    );
 
-    expect(await faults(payloads, replay, rounds / 3)).toEqual([]);
+    expect(await fuzz(payloads, replay, rounds / 3)).toEqual([]);
   });
 
   it('handles mutated snapshots and snapshot files', async () => {
@@ -218,8 +226,8 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     }
     const source = store.beginSnapshot();
     const chunks: Buffer[] = [];
-    for (let one = source.next(4_096); one !== undefined; one = source.next(4_096)) {
-      chunks.push(Buffer.from(one));
+    for (let chunk = source.next(4_096); chunk !== undefined; chunk = source.next(4_096)) {
+      chunks.push(Buffer.from(chunk));
     }
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
@@ -232,19 +240,20 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
     };
     const readFile = async (bytes: Buffer): Promise<void> => {
       const file = {
-        readAt: (length: number, at: number) => Promise.resolve(bytes.subarray(at, at + length)),
+        readAt: (length: number, offset: number) =>
+          Promise.resolve(bytes.subarray(offset, offset + length)),
         close: () => Promise.resolve(),
       };
       const fs = diskWith(disk, { open: () => Promise.resolve(file as unknown as DiskFile) });
-      for await (const part of readSnapshotFile(fs, path, identity)) expect(part).toBeDefined();
+      for await (const chunk of readSnapshotFile(fs, path, identity)) expect(chunk).toBeDefined();
     };
 
-    expect(await faults([Buffer.concat(chunks)], restore)).toEqual([]);
-    expect(await faults([disk.bytes(path)], readFile)).toEqual([]);
+    expect(await fuzz([Buffer.concat(chunks)], restore)).toEqual([]);
+    expect(await fuzz([disk.bytes(path)], readFile)).toEqual([]);
   });
 
   it('handles mutated forms, media types, credentials and JSON bodies', async () => {
-    const forms = texts(
+    const forms = toBuffers(
       'value=a%20b&ttl=5&prevExist=true&prevIndex=7',
       'wait=true&recursive=true;waitIndex=18446744073709551615',
       'dir=%C3%A9&prevValue=+&refresh=1&noValueOnSuccess=0',
@@ -253,32 +262,32 @@ describe(`parsers with mutated input (PARSER_FUZZ=${rounds} FUZZ_SEED=${seed})`,
       const form = parseForm(bytes.toString('latin1'));
       if (form.ok) readKeyParams('PUT', form.values, new Map());
     };
-    const types = texts('application/json; charset=utf-8', 'text/plain; a="b\\"c"; d=e');
-    const basic = texts('Basic Ym9iOnB3', 'basic cm9vdDpwYXNzd29yZA==');
-    const bodies = texts(
+    const types = toBuffers('application/json; charset=utf-8', 'text/plain; a="b\\"c"; d=e');
+    const basic = toBuffers('Basic Ym9iOnB3', 'basic cm9vdDpwYXNzd29yZA==');
+    const bodies = toBuffers(
       '{"user":"bob","password":"x","roles":["a"],"grant":["b"],"revoke":null}',
       '{"role":"r","permissions":{"kv":{"read":["/a/*"],"write":[]}},"grant":{"kv":{"read":["/b"]}}}',
     );
 
-    expect(await faults(forms, readForm)).toEqual([]);
-    expect(await faults(types, (bytes) => parseMediaType(bytes.toString('latin1')))).toEqual([]);
-    expect(await faults(basic, (bytes) => parseBasic(bytes.toString('latin1')))).toEqual([]);
-    expect(await faults(bodies, (bytes) => readUserBody(bytes.toString('utf8')))).toEqual([]);
-    expect(await faults(bodies, (bytes) => readRoleBody(bytes.toString('utf8')))).toEqual([]);
-    expect(await faults(bodies, (bytes) => goJsonError(bytes.toString('utf8')))).toEqual([]);
+    expect(await fuzz(forms, readForm)).toEqual([]);
+    expect(await fuzz(types, (bytes) => parseMediaType(bytes.toString('latin1')))).toEqual([]);
+    expect(await fuzz(basic, (bytes) => parseBasic(bytes.toString('latin1')))).toEqual([]);
+    expect(await fuzz(bodies, (bytes) => readUserBody(bytes.toString('utf8')))).toEqual([]);
+    expect(await fuzz(bodies, (bytes) => readRoleBody(bytes.toString('utf8')))).toEqual([]);
+    expect(await fuzz(bodies, (bytes) => goJsonError(bytes.toString('utf8')))).toEqual([]);
   });
 
   it('handles mutated entry blocks in an append', async () => {
     const block = encodeEntries(entries(5, 9, 3));
-    const append = frames[0]!.parts[0]!;
+    const appendHeader = frames[0]!.parts[0]!;
     const read = (bytes: Buffer): unknown =>
-      decodeMessage(frameType.append, Buffer.concat([append, bytes]), link);
+      decodeMessage(frameType.append, Buffer.concat([appendHeader, bytes]), link);
 
-    expect(await faults([block], read)).toEqual([]);
+    expect(await fuzz([block], read)).toEqual([]);
   });
 });
 
 /** Returns a disk that only lists directories, plus the methods in `overrides`. */
-function diskWith(disk: MemoryDisk, change: Partial<DiskFs>): DiskFs {
-  return { list: (folder: string) => disk.list(folder), ...change } as unknown as DiskFs;
+function diskWith(disk: MemoryDisk, overrides: Partial<DiskFs>): DiskFs {
+  return { list: (dir: string) => disk.list(dir), ...overrides } as unknown as DiskFs;
 }

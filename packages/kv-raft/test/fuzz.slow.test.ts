@@ -18,7 +18,7 @@ const requests = Number(process.env['FUZZ_REQUESTS'] ?? 2_000);
  */
 const lanes = Number(process.env['FUZZ_LANES'] ?? 1);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
-const disagreementsShown = 20;
+const disagreementsMax = 20;
 /** The store is emptied after this many requests, so that listings stay short. */
 const sweepEvery = 2_000;
 
@@ -27,44 +27,53 @@ describe.runIf(etcdFound)('random requests', () => {
     `get the same responses as from etcd (FUZZ_REQUESTS=${requests} FUZZ_LANES=${lanes} FUZZ_SEED=${seed})`,
     { timeout: 60_000 + requests * 60 },
     async () => {
-      const each = Math.ceil(requests / lanes);
+      const requestsPerLane = Math.ceil(requests / lanes);
       const seeds = Array.from({ length: lanes }, (_unused, lane) => seed + lane);
 
-      const told = await Promise.all(seeds.map((own) => disagreements(own, each)));
+      const differencesByLane = await Promise.all(
+        seeds.map((laneSeed) => findDisagreements(laneSeed, requestsPerLane)),
+      );
 
-      const found = seeds.map((own, i) => [`FUZZ_REQUESTS=${each} FUZZ_SEED=${own}`, told[i]]);
-      expect(found.filter(([, differences]) => differences?.length !== 0)).toEqual([]);
+      const results = seeds.map((laneSeed, i) => [
+        `FUZZ_REQUESTS=${requestsPerLane} FUZZ_SEED=${laneSeed}`,
+        differencesByLane[i],
+      ]);
+      expect(results.filter(([, differences]) => differences?.length !== 0)).toEqual([]);
     },
   );
 });
 
-async function disagreements(own: number, count: number): Promise<readonly string[]> {
-  const prng = seededPrng(own);
+async function findDisagreements(laneSeed: number, count: number): Promise<readonly string[]> {
+  const prng = seededPrng(laneSeed);
   await using member = await startSingleMember();
   await using etcd = await startEtcd(['--cors', 'http://nobody.example:80']);
-  using ours = new Connection(member.url);
-  using theirs = new Connection(etcd.url);
-  const told: string[] = [];
+  using corralConnection = new Connection(member.url);
+  using etcdConnection = new Connection(etcd.url);
+  const differences: string[] = [];
   let index = 0;
 
-  const compare = async (asked: Asked): Promise<Reply> => {
-    const [mine, real] = await Promise.all([ours.send(asked), theirs.send(asked)]);
-    const difference = disagreement(asked, mine, real);
-    if (difference !== undefined) told.push(difference);
-    return mine;
+  const compare = async (request: Asked): Promise<Reply> => {
+    const [corralReply, etcdReply] = await Promise.all([
+      corralConnection.send(request),
+      etcdConnection.send(request),
+    ]);
+    const difference = disagreement(request, corralReply, etcdReply);
+    if (difference !== undefined) differences.push(difference);
+    return corralReply;
   };
-  for (let i = 1; i <= count && told.length < disagreementsShown; i += 1) {
-    const { index: after } = await compare(randomRequest(prng, index));
-    index = Math.max(index, Number(after ?? 0));
+  for (let i = 1; i <= count && differences.length < disagreementsMax; i += 1) {
+    const { index: replyIndex } = await compare(randomRequest(prng, index));
+    index = Math.max(index, Number(replyIndex ?? 0));
     if (i % sweepEvery !== 0) continue;
-    for (const asked of sweep(await keysOf(member.url))) await compare(asked);
+    for (const request of sweep(await listKeys(member.url))) await compare(request);
   }
-  if ((await get(member.url, '/version')).status !== 200) told.push('Corral no longer responds');
+  if ((await get(member.url, '/version')).status !== 200)
+    differences.push('Corral no longer responds');
   const errors = member.log.lines.filter(({ level }) => level === 'error');
-  return [...told, ...errors.map(({ message }) => `Corral logged an error: ${message}`)];
+  return [...differences, ...errors.map(({ message }) => `Corral logged an error: ${message}`)];
 }
 
-async function keysOf(url: string): Promise<readonly string[]> {
+async function listKeys(url: string): Promise<readonly string[]> {
   const nodes = parsed(await get(url, '/v2/keys')).node?.nodes ?? [];
   return nodes.map(({ key = '' }) => key);
 }

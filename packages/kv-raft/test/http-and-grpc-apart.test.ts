@@ -10,19 +10,22 @@ import { V3Client } from './support/v3-client.js';
 it('serves HTTP and gRPC only on their respective addresses', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
-  const webUrl = `http://127.0.0.1:${port}`;
-  const words = [...singleMemberWords(directory.path), `--listen-client-http-urls=${webUrl}`];
-  const member = await start(words, undefined, {}, etcd);
+  const httpUrl = `http://127.0.0.1:${port}`;
+  const args = [...singleMemberWords(directory.path), `--listen-client-http-urls=${httpUrl}`];
+  const member = await start(args, undefined, {}, etcd);
   const [grpcUrl = ''] = member.clientUrls;
   using grpc = new V3Client(grpcUrl);
-  using misled = new V3Client(webUrl);
+  using grpcOnHttpUrl = new V3Client(httpUrl);
 
   const put = await grpc.call('put', { key: 'k', value: 'v' });
-  const version = await get(webUrl, '/version');
-  const others = await Promise.allSettled([get(grpcUrl, '/version'), misled.call('status', {})]);
+  const version = await get(httpUrl, '/version');
+  const wrongProtocolResults = await Promise.allSettled([
+    get(grpcUrl, '/version'),
+    grpcOnHttpUrl.call('status', {}),
+  ]);
   await member.stop({ graceMs: 0 });
 
   expect(put.header?.revision).toBe(2);
   expect(version.status).toBe(200);
-  expect(others.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  expect(wrongProtocolResults.map(({ status }) => status)).toEqual(['rejected', 'rejected']);
 });

@@ -16,9 +16,9 @@ import { startSingleMember } from './support/member.js';
 import { etcdFound, startEtcd } from './support/programs.js';
 
 /** Metrics of features that Corral does not have, and those added by the Prometheus client library. */
-const notOurs = /_grpc_proxy_|^go_|go_version|^promhttp_|^process_network_/;
+const inapplicablePattern = /_grpc_proxy_|^go_|go_version|^promhttp_|^process_network_/;
 
-function namesIn(text: string): readonly string[] {
+function parseMetricNames(text: string): readonly string[] {
   return [...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name).sort();
 }
 
@@ -26,33 +26,37 @@ function namesIn(text: string): readonly string[] {
  * Reads a list of Corral's metric names. A "- " prefix marks a metric that etcd 3.4 to 3.6 has and
  * Corral lacks (docs/store.md).
  */
-function listedIn(file: string): readonly string[] {
+function readNameList(file: string): readonly string[] {
   return readFileSync(join(import.meta.dirname, file), 'utf8')
     .trimEnd()
     .split('\n');
 }
-const lacking = listedIn('metric-names-v3.txt').filter((line) => line.startsWith('- '));
+const knownMissing = readNameList('metric-names-v3.txt').filter((line) => line.startsWith('- '));
 
 describe('metric names', () => {
   it('match the recorded list', async () => {
     await using member = await startSingleMember();
 
-    const told = namesIn((await get(member.url, '/metrics')).body);
+    const names = parseMetricNames((await get(member.url, '/metrics')).body);
 
-    expect(told).toEqual(listedIn('metric-names.txt'));
+    expect(names).toEqual(readNameList('metric-names.txt'));
   });
 
   it.runIf(etcdFound)("include all of etcd's, except those listed as missing", async () => {
     await using member = await startSingleMember(['--enable-v3']);
     await using etcd = await startEtcd();
-    const [ours, theirs] = await Promise.all(
-      [member.url, etcd.url].map(async (url) => namesIn((await get(url, '/metrics')).body)),
+    const [corralNames, etcdNames] = await Promise.all(
+      [member.url, etcd.url].map(async (url) =>
+        parseMetricNames((await get(url, '/metrics')).body),
+      ),
     );
 
-    const missing = theirs!.filter((name) => !notOurs.test(name) && !ours!.includes(name));
+    const missing = etcdNames!.filter(
+      (name) => !inapplicablePattern.test(name) && !corralNames!.includes(name),
+    );
 
-    expect(missing.filter((name) => !lacking.includes(`- ${name}`))).toEqual([]);
-    expect(ours!.filter((name) => lacking.includes(`- ${name}`))).toEqual([]);
+    expect(missing.filter((name) => !knownMissing.includes(`- ${name}`))).toEqual([]);
+    expect(corralNames!.filter((name) => knownMissing.includes(`- ${name}`))).toEqual([]);
   });
 });
 
@@ -66,8 +70,8 @@ it('reports all members as known peers, and connected ones as active', async () 
 
   const lines = (await new HttpMetrics().render(backend)).split('\n');
 
-  const told = lines.filter((line) => /^etcd_network_\w+_peers\{/.test(line));
-  expect(told.map((line) => line.replace('etcd_network_', ''))).toEqual([
+  const peerLines = lines.filter((line) => /^etcd_network_\w+_peers\{/.test(line));
+  expect(peerLines.map((line) => line.replace('etcd_network_', ''))).toEqual([
     ...['a1', 'b2', 'c3'].map((id) => `known_peers{Local="a1",Remote="${id}"} 1`),
     'active_peers{Local="a1",Remote="b2"} 1',
     'active_peers{Local="a1",Remote="c3"} 0',
@@ -110,10 +114,10 @@ it('counts a request without a response as a failed proposal', async () => {
     limits: { ...limits, pendingBytesMax: 1_000 },
     metrics,
   });
-  const asked = proposals.add({ kind: 'barrier' });
+  const pending = proposals.add({ kind: 'barrier' });
 
   proposals.failAll('E_RAFT_STOPPED');
-  await asked;
+  await pending;
 
   expect(metrics.render()).toContain('etcd_server_proposals_failed_total 1');
   expect(metrics.render()).toContain('etcd_server_proposal_failed_total 1');

@@ -4,12 +4,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-const folder = join(import.meta.dirname, '../src');
-const page = readFileSync(join(folder, 'README.md'), 'utf8');
+const srcDir = join(import.meta.dirname, '../src');
+const readme = readFileSync(join(srcDir, 'README.md'), 'utf8');
 
 /** A file of another package starts with that package's name. */
-function pathOf(file: string): string {
-  return join(folder, file.includes('/src/') ? '../..' : '.', file);
+function resolvePath(file: string): string {
+  return join(srcDir, file.includes('/src/') ? '../..' : '.', file);
 }
 
 /** Whether `source` declares `name`, which is a function, a class, or `owner.method` for a method of either. */
@@ -32,28 +32,28 @@ it('does not mistake a call for a declaration', () => {
 });
 
 it('finds each function of the README in the file listed next to it', () => {
-  const blocks = [...page.matchAll(/^```text\n([^]*?)^```$/gm)];
+  const blocks = [...readme.matchAll(/^```text\n([^]*?)^```$/gm)];
   const rows = blocks.flatMap(([, block = '']) => block.split('\n').filter((row) => row !== ''));
 
-  const untrue = rows.filter((row) => {
+  const staleRows = rows.filter((row) => {
     const [name = '', file = ''] = row.replace(' *', '').split(/ +/);
-    return !declares(readFileSync(pathOf(file), 'utf8'), name);
+    return !declares(readFileSync(resolvePath(file), 'utf8'), name);
   });
 
   expect(rows.length).toBeGreaterThan(0);
-  expect(untrue).toEqual([]);
+  expect(staleRows).toEqual([]);
 });
 
 it('has a row for each method that the README mentions', () => {
-  const mentioned = page.match(/(?<!^)\b[A-Z]\w+\.#?[a-z]\w+\b(?<!\.md)/gm) ?? [];
+  const mentioned = readme.match(/(?<!^)\b[A-Z]\w+\.#?[a-z]\w+\b(?<!\.md)/gm) ?? [];
 
   expect(mentioned).toContain('Proposer.flush');
-  expect(mentioned.filter((name) => !page.includes(`\n${name} `))).toEqual([]);
+  expect(mentioned.filter((name) => !readme.includes(`\n${name} `))).toEqual([]);
 });
 
 it('finds each file that the README names', () => {
-  const files = page.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
+  const files = readme.match(/[\w/-]+\/[\w-]+\.(ts|md)\b(?!\))/g) ?? [];
 
   expect(files).toContain('member/failover.ts');
-  expect(files.filter((file) => !existsSync(pathOf(file)))).toEqual([]);
+  expect(files.filter((file) => !existsSync(resolvePath(file)))).toEqual([]);
 });

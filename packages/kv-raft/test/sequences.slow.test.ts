@@ -10,21 +10,21 @@ import type { Sequence } from './sequences/sequence.js';
 import { startSingleMember } from './support/member.js';
 import { etcdFound, startEtcd } from './support/programs.js';
 
-const folder = join(import.meta.dirname, 'sequences');
-const files = readdirSync(folder).filter((name) => name.endsWith('.txt'));
-const origins = ['--cors', 'http://one.example:8080,http://two.example:80'];
+const sequencesDir = join(import.meta.dirname, 'sequences');
+const files = readdirSync(sequencesDir).filter((name) => name.endsWith('.txt'));
+const corsArgs = ['--cors', 'http://one.example:8080,http://two.example:80'];
 
 const sequences = new Map(
-  files.map((file) => [file, parseSequences(readFileSync(join(folder, file), 'utf8'))]),
+  files.map((file) => [file, parseSequences(readFileSync(join(sequencesDir, file), 'utf8'))]),
 );
 const sequencesOf = (file: string): readonly Sequence[] => sequences.get(file) ?? [];
-type Answers = Awaited<ReturnType<Player['play']>>;
+type Responses = Awaited<ReturnType<Player['play']>>;
 
 /**
  * Whether a sequence is slow, because it waits for a key to expire or creates users, whose
  * passwords take time to hash.
  */
-function needsServer({ steps }: Sequence): boolean {
+function needsDedicatedServer({ steps }: Sequence): boolean {
   return steps.some(
     ({ asked, answer }) =>
       answer.some((line) => line.includes('"action":"expire"')) ||
@@ -33,42 +33,50 @@ function needsServer({ steps }: Sequence): boolean {
 }
 
 describe('Corral matches the recorded v2 responses', () => {
-  const play = playerOn(() => startSingleMember(origins), { skipMarked: false });
+  const play = createPlayer(() => startSingleMember(corsArgs), { skipMarked: false });
 
   describe.each(files)('sequences/%s:', (file) => {
-    const told: Sequence[] = [];
-    afterAll(() => record(join(folder, file), told, (step) => !etcdFound || isMarked(step)));
+    const played: Sequence[] = [];
+    afterAll(() =>
+      record(join(sequencesDir, file), played, (step) => !etcdFound || isMarked(step)),
+    );
 
-    it.each(sequencesOf(file).map((one) => [one.name, one] as const))('%s', async (_, sequence) => {
-      const answers = await play(sequence);
+    it.each(sequencesOf(file).map((sequence) => [sequence.name, sequence] as const))(
+      '%s',
+      async (_, sequence) => {
+        const responses = await play(sequence);
 
-      const answered = withAnswers(sequence, answers);
-      told.push(answered);
-      if (!recording) expect(answered).toEqual(sequence);
-    });
+        const actual = withAnswers(sequence, responses);
+        played.push(actual);
+        if (!recording) expect(actual).toEqual(sequence);
+      },
+    );
   });
 });
 
 describe.runIf(etcdFound)('etcd 3.4 matches the recorded v2 responses', () => {
-  const play = playerOn(() => startEtcd(origins), { skipMarked: true });
+  const play = createPlayer(() => startEtcd(corsArgs), { skipMarked: true });
 
   describe.each(files)('sequences/%s:', (file) => {
-    const told: Sequence[] = [];
-    afterAll(() => record(join(folder, file), told, (step) => !isMarked(step)));
+    const played: Sequence[] = [];
+    afterAll(() => record(join(sequencesDir, file), played, (step) => !isMarked(step)));
 
-    it.each(sequencesOf(file).map((one) => [one.name, one] as const))('%s', async (_, sequence) => {
-      const answers = await play(sequence);
+    it.each(sequencesOf(file).map((sequence) => [sequence.name, sequence] as const))(
+      '%s',
+      async (_, sequence) => {
+        const responses = await play(sequence);
 
-      const answered = withAnswers(sequence, answers);
-      told.push(answered);
-      if (!recording) expect(answered).toEqual(withoutMarked(sequence));
-    });
+        const actual = withAnswers(sequence, responses);
+        played.push(actual);
+        if (!recording) expect(actual).toEqual(withoutMarked(sequence));
+      },
+    );
   });
 });
 
 it('has at least 400 sequences, with unique names', () => {
   const names = files.flatMap((file) =>
-    sequencesOf(file).map((one) => `${basename(file)}: ${one.name}`),
+    sequencesOf(file).map((sequence) => `${basename(file)}: ${sequence.name}`),
   );
 
   expect(names.length).toBeGreaterThanOrEqual(400);
@@ -79,33 +87,38 @@ it('has at least 400 sequences, with unique names', () => {
  * Plays the sequences of a `describe` block in order on one shared server. Slow sequences run
  * concurrently, each on a dedicated server, because every write affects the store index.
  */
-function playerOn(
+function createPlayer(
   start: () => Promise<AsyncDisposable & { readonly url: string }>,
   options: Parameters<Player['play']>[1],
-): (sequence: Sequence) => Promise<Answers> {
+): (sequence: Sequence) => Promise<Responses> {
   const running: AsyncDisposable[] = [];
-  const meanwhile = new Map<Sequence, Promise<Answers>>();
+  const concurrentRuns = new Map<Sequence, Promise<Responses>>();
   let player: Player | undefined;
-  const startOne = async (): Promise<string> => {
+  const startServer = async (): Promise<string> => {
     const server = await start();
     running.push(server);
     return server.url;
   };
   beforeAll(async () => {
-    const waiting = files.flatMap(sequencesOf).filter(needsServer);
-    const [url, ...others] = await Promise.all([startOne(), ...waiting.map(startOne)]);
+    const slowSequences = files.flatMap(sequencesOf).filter(needsDedicatedServer);
+    const [url, ...dedicatedUrls] = await Promise.all([
+      startServer(),
+      ...slowSequences.map(startServer),
+    ]);
     player = await Player.on(url);
-    const players = await Promise.all(others.map((other) => Player.on(other, { writes: 0 })));
-    for (const [i, sequence] of waiting.entries()) {
-      const answers = players[i]!.play(sequence, options);
+    const players = await Promise.all(
+      dedicatedUrls.map((dedicatedUrl) => Player.on(dedicatedUrl, { writes: 0 })),
+    );
+    for (const [i, sequence] of slowSequences.entries()) {
+      const responses = players[i]!.play(sequence, options);
       // The sequence's own test reports any failure.
-      answers.catch(() => undefined);
-      meanwhile.set(sequence, answers);
+      responses.catch(() => undefined);
+      concurrentRuns.set(sequence, responses);
     }
   });
   afterAll(() => Promise.all(running.map((server) => server[Symbol.asyncDispose]())));
   return (sequence) => {
     if (player === undefined) throw new Error('the server did not start');
-    return meanwhile.get(sequence) ?? player.play(sequence, options);
+    return concurrentRuns.get(sequence) ?? player.play(sequence, options);
   };
 }

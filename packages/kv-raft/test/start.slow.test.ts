@@ -24,37 +24,37 @@ import {
 describe('a failed start', () => {
   it('reports E_LISTEN with the address and a remedy if the client port is in use', async () => {
     await using directory = await temporaryDirectory();
-    const holder = createServer().listen(0, '127.0.0.1');
-    await once(holder, 'listening');
-    const { port } = holder.address() as AddressInfo;
-    const words = [
+    const portHolder = createServer().listen(0, '127.0.0.1');
+    await once(portHolder, 'listening');
+    const { port } = portHolder.address() as AddressInfo;
+    const args = [
       ...singleMemberWords(directory.path),
       '-listen-client-urls',
       `http://127.0.0.1:${port}`,
     ];
 
-    await expect(start(words)).rejects.toMatchObject({
+    await expect(start(args)).rejects.toMatchObject({
       code: 'E_LISTEN',
       message:
         `listen tcp 127.0.0.1:${port}: bind: address already in use. Stop the process that ` +
         'listens there, or choose another address with -listen-client-urls',
     });
-    holder.close();
+    portHolder.close();
 
     // The failed start leaves nothing behind that would block the next one.
-    const member = await start(words);
+    const member = await start(args);
     await member.stop({ graceMs: 0 });
   });
 
   it('reports E_LISTEN if a peer address belongs to another machine', async () => {
     await using directory = await temporaryDirectory();
-    const words = [
+    const args = [
       ...singleMemberWords(directory.path),
       '-listen-peer-urls',
       'http://192.0.2.1:2380',
     ];
 
-    await expect(start(words)).rejects.toMatchObject({
+    await expect(start(args)).rejects.toMatchObject({
       code: 'E_LISTEN',
       message: expect.stringMatching(
         /^listen tcp 192\.0\.2\.1:2380: bind: cannot assign .* with -listen-peer-urls$/,
@@ -83,7 +83,7 @@ describe('a restarted member', () => {
     await first.stop({ graceMs: 1_000 });
     const log = new RecordingLog();
 
-    const again = await start(
+    const restarted = await start(
       [
         '-name',
         'renamed',
@@ -98,11 +98,11 @@ describe('a restarted member', () => {
       ],
       log,
     );
-    const read = await get(again.clientUrls[0]!, '/v2/keys/kept');
-    await again.stop({ graceMs: 0 });
+    const readResponse = await get(restarted.clientUrls[0]!, '/v2/keys/kept');
+    await restarted.stop({ graceMs: 0 });
 
-    expect([again.memberId, again.clusterId]).toEqual([first.memberId, first.clusterId]);
-    expect(parsed(read).node?.value).toBe('yes');
+    expect([restarted.memberId, restarted.clusterId]).toEqual([first.memberId, first.clusterId]);
+    expect(parsed(readResponse).node?.value).toBe('yes');
     expect(log.lines).toContainEqual({
       level: 'warn',
       message:
@@ -114,8 +114,8 @@ describe('a restarted member', () => {
 
   it('shows every acknowledged write to its very first reader', async () => {
     await using directory = await temporaryDirectory();
-    const words = singleMemberWords(directory.path);
-    const first = await start(words);
+    const args = singleMemberWords(directory.path);
+    const first = await start(args);
     const url = first.clientUrls[0]!;
     await settled(url);
     const puts = Array.from({ length: 300 }, (_unused, i) =>
@@ -124,22 +124,22 @@ describe('a restarted member', () => {
     await Promise.all(puts);
     await first.stop({ graceMs: 0 });
 
-    const again = await start(words);
-    const { node } = parsed(await get(again.clientUrls[0]!, '/v2/keys/many'));
-    await again.stop({ graceMs: 0 });
+    const restarted = await start(args);
+    const { node } = parsed(await get(restarted.clientUrls[0]!, '/v2/keys/many'));
+    await restarted.stop({ graceMs: 0 });
 
     expect(node?.nodes).toHaveLength(300);
   });
 
   it('remains a member even with -proxy on', async () => {
     await using directory = await temporaryDirectory();
-    const words = singleMemberWords(directory.path);
-    await (await start(words)).stop({ graceMs: 0 });
+    const args = singleMemberWords(directory.path);
+    await (await start(args)).stop({ graceMs: 0 });
 
-    const again = await start([...words, '-proxy', 'on']);
+    const restarted = await start([...args, '-proxy', 'on']);
 
-    expect(again.kind).toBe('member');
-    await again.stop({ graceMs: 0 });
+    expect(restarted.kind).toBe('member');
+    await restarted.stop({ graceMs: 0 });
   });
 });
 
@@ -161,18 +161,18 @@ describe('stopping a member with quick failover', () => {
     await Promise.all([once(unfinished, 'continue'), Promise.race(inFlight)]);
 
     const stopping = member.stop({ graceMs: 5_000 });
-    const late = await exchange(url, { method: 'PUT', path: '/v2/keys/late?value=1' });
+    const lateResponse = await exchange(url, { method: 'PUT', path: '/v2/keys/late?value=1' });
     unfinished.end('value=1');
-    const [answer] = (await once(unfinished, 'response')) as [IncomingMessage];
-    answer.resume();
+    const [response] = (await once(unfinished, 'response')) as [IncomingMessage];
+    response.resume();
     const statuses = (await Promise.all(inFlight)).map(({ status }) => status);
     await stopping;
 
-    expect([201, 503]).toContain(answer.statusCode);
+    expect([201, 503]).toContain(response.statusCode);
     expect(statuses.filter((status) => status !== 201 && status !== 503)).toEqual([]);
-    expect(late.status).toBe(503);
-    expect(parsed(late).cause).toBe('etcdserver: server stopped');
-    expect(late.headers['connection']).toBe('close');
+    expect(lateResponse.status).toBe(503);
+    expect(parsed(lateResponse).cause).toBe('etcdserver: server stopped');
+    expect(lateResponse.headers['connection']).toBe('close');
   });
 
   it('closes its watches and releases its ports', async () => {
@@ -193,34 +193,34 @@ describe('stopping a member with quick failover', () => {
 
 it('stopping a member with etcd failover fails in-flight requests and closes connections', async () => {
   await using directory = await temporaryDirectory();
-  const peer = 'http://127.0.0.1:2380';
+  const peerUrl = 'http://127.0.0.1:2380';
   // The other member never starts, so no write can commit.
-  const cluster = `--initial-cluster=alone=${peer},other=http://127.0.0.1:1`;
-  const words = [...singleMemberWords(directory.path), '--name=alone', cluster];
-  const member = await start([...words, '--failover=etcd']);
+  const clusterFlag = `--initial-cluster=alone=${peerUrl},other=http://127.0.0.1:1`;
+  const args = [...singleMemberWords(directory.path), '--name=alone', clusterFlag];
+  const member = await start([...args, '--failover=etcd']);
   const url = member.clientUrls[0]!;
   const watch = await open(url, { method: 'GET', path: '/v2/keys/x?wait=true' });
-  const asked = exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+  const pendingWrite = exchange(url, { method: 'PUT', path: '/v2/keys/a?value=1' });
   const isWaiting = async (): Promise<true | undefined> =>
     (await get(url, '/metrics')).body.includes('etcd_server_proposals_pending 1') || undefined;
   await poll(isWaiting, { what: 'the write', timeoutMs: 15_000, clock: systemClock });
 
-  const ended = expect(finish(watch)).rejects.toThrow('aborted');
+  const watchAborted = expect(finish(watch)).rejects.toThrow('aborted');
   await member.stop({ graceMs: 5_000 });
-  await ended;
-  const answer = await asked;
+  await watchAborted;
+  const response = await pendingWrite;
 
-  expect(answer.status).toBe(500);
-  expect(parsed(answer).cause).toBe('etcdserver: server stopped');
+  expect(response.status).toBe(500);
+  expect(parsed(response).cause).toBe('etcdserver: server stopped');
 });
 
 describe('discovery', () => {
   it('bootstraps a cluster of size 1, and makes later members proxies or fails them', async () => {
     await using directory = await temporaryDirectory();
-    const backing = await start(singleMemberWords(join(directory.path, 'backing')));
-    const url = `${backing.clientUrls[0]!}/v2/keys/T`;
-    await form(backing.clientUrls[0]!, 'PUT', '/v2/keys/T/_config/size', 'value=1');
-    const words = [
+    const discoveryBackend = await start(singleMemberWords(join(directory.path, 'backing')));
+    const url = `${discoveryBackend.clientUrls[0]!}/v2/keys/T`;
+    await form(discoveryBackend.clientUrls[0]!, 'PUT', '/v2/keys/T/_config/size', 'value=1');
+    const args = [
       '-name',
       'solo',
       '-data-dir',
@@ -235,12 +235,12 @@ describe('discovery', () => {
       'http://127.0.0.1:9',
     ];
 
-    const solo = await start(words);
+    const solo = await start(args);
     const members = await membersOf(solo.clientUrls[0]!);
-    const late = await startMember(
+    const surplus = await startMember(
       startOptions(
         [
-          ...words,
+          ...args,
           '-name',
           'late',
           '-data-dir',
@@ -251,8 +251,8 @@ describe('discovery', () => {
         new RecordingLog(),
       ),
     );
-    const refused = start([
-      ...words,
+    const failedStart = start([
+      ...args,
       '-name',
       'late',
       '-data-dir',
@@ -265,14 +265,14 @@ describe('discovery', () => {
       'http://127.0.0.1:7',
     ]);
 
-    await expect(refused).rejects.toMatchObject({
+    await expect(failedStart).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message: expect.stringMatching(/discovery: cluster is full.*use a new token/) as string,
     });
     expect(members.map((member) => member.id)).toEqual([solo.memberId]);
-    expect(late).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:9'] });
+    expect(surplus).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:9'] });
     await solo.stop({ graceMs: 0 });
-    await backing.stop({ graceMs: 0 });
+    await discoveryBackend.stop({ graceMs: 0 });
   });
 });
 
@@ -283,12 +283,12 @@ describe('a proxy’s data directory', () => {
     await writeFile(join(directory.path, 'proxy', 'cluster'), '{"PeerURLs":["http://x:1"]}');
     const options = startOptions(singleMemberWords(directory.path), new RecordingLog());
 
-    const remembered = await startMember(options);
+    const withClusterFile = await startMember(options);
     await rm(join(directory.path, 'proxy', 'cluster'));
-    const lost = await startMember(options);
+    const withoutClusterFile = await startMember(options);
 
-    expect(remembered).toEqual({ kind: 'proxy', peerUrls: [] });
-    expect(lost).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:2380'] });
+    expect(withClusterFile).toEqual({ kind: 'proxy', peerUrls: [] });
+    expect(withoutClusterFile).toEqual({ kind: 'proxy', peerUrls: ['http://127.0.0.1:2380'] });
   });
 });
 
@@ -307,14 +307,14 @@ describe('an embedded store', () => {
     const first = await startEmbeddedStore(options);
     const put = await form(first.clientUrl, 'PUT', '/v2/keys/a', 'value=1');
     await first.close();
-    const again = await startEmbeddedStore(options);
-    const read = await get(again.clientUrl, '/v2/keys/a');
-    await again.close();
+    const restarted = await startEmbeddedStore(options);
+    const readResponse = await get(restarted.clientUrl, '/v2/keys/a');
+    await restarted.close();
     const proxyDir = join(directory.path, 'proxys');
     await mkdir(join(proxyDir, 'proxy'), { recursive: true });
 
     expect(put.status).toBe(201);
-    expect(parsed(read).node?.value).toBe('1');
+    expect(parsed(readResponse).node?.value).toBe('1');
     await expect(startEmbeddedStore({ ...options, dataDir: proxyDir })).rejects.toMatchObject({
       code: 'E_DATA_DIR_BOTH',
     });
@@ -326,15 +326,17 @@ describe('two members that advertise the same client URL', () => {
     await using directory = await temporaryDirectory();
     const plans = await planCluster(directory.path, ['a', 'b']);
     const log = new RecordingLog();
-    const shared = ['-advertise-client-urls', plans[0]!.url];
+    const sharedUrlArgs = ['-advertise-client-urls', plans[0]!.url];
 
-    const members = await Promise.all(plans.map(({ words }) => start([...words, ...shared], log)));
-    const warned = await poll(
+    const members = await Promise.all(
+      plans.map(({ words: args }) => start([...args, ...sharedUrlArgs], log)),
+    );
+    const warning = await poll(
       () => log.lines.find(({ message }) => message.includes('advertises the same client URLs')),
       { what: 'the warning', timeoutMs: 30_000, clock: systemClock },
     );
     await Promise.all(members.map((member) => member.stop({ graceMs: 0 })));
 
-    expect(warned).toMatchObject({ level: 'warn', fields: { urls: [plans[0]!.url] } });
+    expect(warning).toMatchObject({ level: 'warn', fields: { urls: [plans[0]!.url] } });
   });
 });

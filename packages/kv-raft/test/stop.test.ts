@@ -11,7 +11,7 @@ import { singleMemberWords, start, temporaryDirectory } from './support/member.j
 import { V3Client } from './support/v3-client.js';
 
 /** Longer than the test timeout. */
-const longMs = 600_000;
+const longGraceMs = 600_000;
 
 it('a stopping member keeps serving open requests, closes idle connections and refuses new ones', async () => {
   await using directory = await temporaryDirectory();
@@ -21,41 +21,41 @@ it('a stopping member keeps serving open requests, closes idle connections and r
   const watch = watcher.open('watch');
   watch.send({ createRequest: { key: 'k' } });
   await watch.next();
-  const idle = connect(url);
-  using other = new V3Client(idle);
-  const web = await keptConnection(url);
+  const idleSession = connect(url);
+  using otherClient = new V3Client(idleSession);
+  const idleHttpSocket = await openKeepAliveConnection(url);
   const body = '{"key":"YQ==","value":"MQ=="}';
   const headers = { 'content-length': body.length };
-  const half = request(`${url}/v3/kv/put`, { method: 'POST', headers });
-  half.write(body.slice(0, 9));
-  const [socket] = (await once(half, 'socket')) as [Socket];
+  const partialRequest = request(`${url}/v3/kv/put`, { method: 'POST', headers });
+  partialRequest.write(body.slice(0, 9));
+  const [socket] = (await once(partialRequest, 'socket')) as [Socket];
   await once(socket, 'connect');
   // Once this call returns, the member has read the partial request.
-  await other.call('put', { key: 'other', value: 'v' });
+  await otherClient.call('put', { key: 'other', value: 'v' });
 
-  const stopped = member.stop({ graceMs: longMs });
-  await Promise.all([once(idle, 'close'), once(web, 'close')]);
-  half.end(body.slice(9));
-  const [answer] = (await once(half, 'response')) as [IncomingMessage];
-  const refused = await dial(url);
+  const stopped = member.stop({ graceMs: longGraceMs });
+  await Promise.all([once(idleSession, 'close'), once(idleHttpSocket, 'close')]);
+  partialRequest.end(body.slice(9));
+  const [response] = (await once(partialRequest, 'response')) as [IncomingMessage];
+  const dialError = await dial(url);
   watch.send({ progressRequest: {} });
   const progress = await watch.next();
   watch.end();
   watch.raw.close();
   await stopped;
 
-  expect(refused).toBe('ECONNREFUSED');
-  expect(answer.statusCode).toBe(200);
+  expect(dialError).toBe('ECONNREFUSED');
+  expect(response.statusCode).toBe(200);
   expect(progress).toMatchObject({ header: { revision: 3 }, events: [] });
 });
 
 /** Returns an idle keep-alive connection that has completed one request. */
-async function keptConnection(url: string): Promise<Socket> {
+async function openKeepAliveConnection(url: string): Promise<Socket> {
   const agent = new Agent({ keepAlive: true });
-  const asked = request(`${url}/version`, { agent }).end();
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage];
-  const { socket } = answer;
-  await once(answer.resume(), 'end');
+  const versionRequest = request(`${url}/version`, { agent }).end();
+  const [response] = (await once(versionRequest, 'response')) as [IncomingMessage];
+  const { socket } = response;
+  await once(response.resume(), 'end');
   return socket;
 }
 

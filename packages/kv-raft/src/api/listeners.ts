@@ -11,7 +11,7 @@ import { FastPath } from './v2/fast-path.js';
 import type { Answerer } from './v2/fast-path.js';
 import type { V3Service } from './v2/v3-service.js';
 
-type Answering = ServerResponse & { req: IncomingMessage };
+type HttpResponse = ServerResponse & { req: IncomingMessage };
 
 const headBytesMax = 1024 * 1024;
 /** Idle timeout between two requests on a connection. etcd also allows five minutes. */
@@ -23,13 +23,13 @@ const pipelinedMax = 1_000;
 const headersTimeoutMs = 30_000;
 /** Time limit for receiving a complete request, as in etcd. Responses have no time limit. */
 const requestTimeoutMs = 300_000;
-const checkEveryMs = 5_000;
+const connectionsCheckIntervalMs = 5_000;
 
 /**
  * Lets a client that has half-closed its connection still receive its responses, as Go's servers
  * do. Node has no constructor option for this.
  */
-const lastAnswers = { httpAllowHalfOpen: true };
+const halfOpenOption = { httpAllowHalfOpen: true };
 
 export type ConnectionLimits = {
   /** Maximum number of connections, across all addresses. */
@@ -51,12 +51,12 @@ export class ClientListeners {
   readonly #protocols: Protocols | undefined;
   #handler: RequestListener | undefined;
   /** Handlers by URL that take precedence over the main handler and do not wait for `serve`. */
-  readonly #early = new Map<string, RequestListener>();
-  readonly #waiting = new Set<readonly [IncomingMessage, Answering]>();
+  readonly #earlyHandlers = new Map<string, RequestListener>();
+  readonly #queuedRequests = new Set<readonly [IncomingMessage, HttpResponse]>();
   /** The most recent response of each connection. */
-  readonly #last = new WeakMap<Socket, Answering>();
+  readonly #lastResponses = new WeakMap<Socket, HttpResponse>();
   /** For each connection, the number of pipelined requests that wait for an earlier response. */
-  readonly #behind = new WeakMap<Socket, number>();
+  readonly #pipelinedCounts = new WeakMap<Socket, number>();
   #closed: Promise<unknown> | undefined;
 
   private constructor(limits: ConnectionLimits) {
@@ -84,8 +84,8 @@ export class ClientListeners {
         if (address.secure && tls === undefined) {
           throw new Error('an https address needs certificates');
         }
-        const server = await listeners.#create(address.secure ? tls : undefined);
-        await listeners.#bind(server, address);
+        const server = await listeners.#createServer(address.secure ? tls : undefined);
+        await listeners.#listen(server, address);
       }
       return listeners;
     } catch (error) {
@@ -107,20 +107,20 @@ export class ClientListeners {
 
   /** Starts handling GET requests for `url`, even while other requests are still queued. */
   serveEarly(url: string, handler: RequestListener): void {
-    this.#early.set(url, handler);
-    this.#release();
+    this.#earlyHandlers.set(url, handler);
+    this.#flushQueue();
   }
 
   /** Starts handling requests, beginning with the queued ones. */
   serve(
     handler: RequestListener,
-    fast?: { readonly answerer: Answerer; readonly clock: Clock },
-    takeHttp2?: V3Service['take'],
+    fastPath?: { readonly answerer: Answerer; readonly clock: Clock },
+    handleHttp2?: V3Service['take'],
   ): void {
     this.#handler = handler;
-    if (takeHttp2 !== undefined) this.#protocols?.serve(takeHttp2);
-    if (fast !== undefined) this.#fastPath.serve(fast.answerer, fast.clock);
-    this.#release();
+    if (handleHttp2 !== undefined) this.#protocols?.serve(handleHttp2);
+    if (fastPath !== undefined) this.#fastPath.serve(fastPath.answerer, fastPath.clock);
+    this.#flushQueue();
   }
 
   /** Stops accepting connections, and closes each open one after its current request. */
@@ -140,72 +140,73 @@ export class ClientListeners {
   }
 
   /** Executes the pipelined requests of a connection sequentially (RFC 9112, 9.3.2). */
-  #onRequest(request: IncomingMessage, response: Answering): void {
+  #onRequest(request: IncomingMessage, response: HttpResponse): void {
     const { socket } = request;
     this.#connections.asked(request, response);
-    const before = this.#last.get(socket);
-    this.#last.set(socket, response);
-    if (before === undefined || before.writableFinished || before.destroyed) {
+    const previous = this.#lastResponses.get(socket);
+    this.#lastResponses.set(socket, response);
+    if (previous === undefined || previous.writableFinished || previous.destroyed) {
       this.#handle(request, response);
       return;
     }
-    const waiting = (this.#behind.get(socket) ?? 0) + 1;
-    if (waiting > pipelinedMax) {
+    const pipelinedCount = (this.#pipelinedCounts.get(socket) ?? 0) + 1;
+    if (pipelinedCount > pipelinedMax) {
       socket.destroy();
       return;
     }
-    this.#behind.set(socket, waiting);
-    before.once('close', () => {
-      this.#behind.set(socket, (this.#behind.get(socket) ?? 1) - 1);
+    this.#pipelinedCounts.set(socket, pipelinedCount);
+    previous.once('close', () => {
+      this.#pipelinedCounts.set(socket, (this.#pipelinedCounts.get(socket) ?? 1) - 1);
       // Skip the queued request if the client has disconnected.
       if (!socket.destroyed) this.#handle(request, response);
     });
   }
 
-  #handle(request: IncomingMessage, response: Answering): void {
-    const early = request.method === 'GET' ? this.#early.get(request.url ?? '') : undefined;
-    const handler = early ?? this.#handler;
+  #handle(request: IncomingMessage, response: HttpResponse): void {
+    const earlyHandler =
+      request.method === 'GET' ? this.#earlyHandlers.get(request.url ?? '') : undefined;
+    const handler = earlyHandler ?? this.#handler;
     if (handler !== undefined) {
       handler(request, response);
       return;
     }
     // The member may never reach quorum, so drop queued requests whose clients have disconnected.
-    const held = [request, response] as const;
-    this.#waiting.add(held);
-    response.once('close', () => this.#waiting.delete(held));
+    const entry = [request, response] as const;
+    this.#queuedRequests.add(entry);
+    response.once('close', () => this.#queuedRequests.delete(entry));
   }
 
-  #release(): void {
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
-    for (const [request, response] of waiting) this.#handle(request, response);
+  #flushQueue(): void {
+    const queued = [...this.#queuedRequests];
+    this.#queuedRequests.clear();
+    for (const [request, response] of queued) this.#handle(request, response);
   }
 
-  async #create(tls: TlsFiles | undefined): Promise<Server | TlsServer> {
-    const limits = {
+  async #createServer(tls: TlsFiles | undefined): Promise<Server | TlsServer> {
+    const serverOptions = {
       maxHeaderSize: this.#limits.headBytes > 0 ? this.#limits.headBytes : headBytesMax,
       keepAliveTimeout: keepAliveMs,
       headersTimeout: headersTimeoutMs,
       requestTimeout: requestTimeoutMs,
-      connectionsCheckingInterval: checkEveryMs,
+      connectionsCheckingInterval: connectionsCheckIntervalMs,
       noDelay: true,
       // TCP keep-alive ends the watches of a client whose machine has disappeared.
       keepAlive: true,
       keepAliveInitialDelay: tcpKeepAliveMs,
     };
-    if (tls === undefined) return Object.assign(createServer(limits), lastAnswers);
+    if (tls === undefined) return Object.assign(createServer(serverOptions), halfOpenOption);
     const { createServer: createTlsServer } = await import('node:https');
     const protocols = this.#protocols === undefined ? {} : { ALPNProtocols: ['h2', 'http/1.1'] };
     const server = Object.assign(
-      createTlsServer({ ...limits, ...protocols, ...tls.serverOptions() }),
-      lastAnswers,
+      createTlsServer({ ...serverOptions, ...protocols, ...tls.serverOptions() }),
+      halfOpenOption,
     );
     tls.follow(server);
     server.on('secureConnection', (socket) => this.#connections.secured(socket));
     return server;
   }
 
-  #bind(server: Server | TlsServer, { host, port }: ListenAddress): Promise<void> {
+  #listen(server: Server | TlsServer, { host, port }: ListenAddress): Promise<void> {
     const isSecure = 'setSecureContext' in server;
     if (isSecure) server.on('connection', (socket: Socket) => this.#connections.add(socket));
     inFrontOfNode(server, (socket, toNode) => {

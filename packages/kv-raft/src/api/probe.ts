@@ -5,14 +5,14 @@ import type { Backend } from '../member/backend.js';
 import { sendText } from './v2/reply.js';
 import type { V3Routes } from './v2/v3-service.js';
 
-export type Probed = {
+export type ProbeTarget = {
   readonly backend: Backend;
   readonly v3: V3Routes | undefined;
   /** False while client requests are queued until the member first reaches quorum. */
   readonly serves: boolean;
 };
 
-export function answerProbe({ backend, v3, serves }: Probed, response: ServerResponse): void {
+export function answerProbe({ backend, v3, serves }: ProbeTarget, response: ServerResponse): void {
   const { role, term, commitIndex, appliedIndex, leaderId } = backend.raft;
   const state: MemberProbe = {
     id: backend.memberId,

@@ -28,13 +28,13 @@ export type Patterns = { readonly read: Names; readonly write: Names };
 
 export type Role = { readonly role: string; readonly kv: Patterns };
 
-const everything: Patterns = { read: ['/*'], write: ['/*'] };
-export const rootRole: Role = { role: rootName, kv: everything };
+const fullAccess: Patterns = { read: ['/*'], write: ['/*'] };
+export const rootRole: Role = { role: rootName, kv: fullAccess };
 /**
  * The guest role that is created when auth is first enabled. It has full access, so nothing changes
  * until it is restricted.
  */
-export const firstGuestRole: Role = { role: guestName, kv: everything };
+export const firstGuestRole: Role = { role: guestName, kv: fullAccess };
 
 /** Encodes a user for the store. */
 export function encodeUser({ user, password, roles }: User): string {
@@ -53,15 +53,15 @@ export function roleBody({ role, kv }: Role): object {
 
 /** Decodes a stored user. A malformed value yields a user with no valid password and no granted roles. */
 export function decodeUser(name: string, value: string): User {
-  const fields = parse(value);
+  const fields = parseObject(value);
   const password = typeof fields['password'] === 'string' ? fields['password'] : '';
-  return withRootRole({ user: name, password, roles: names(fields['roles']) });
+  return withRootRole({ user: name, password, roles: toNames(fields['roles']) });
 }
 
 /** Decodes a stored role. A malformed value yields a role without permissions. */
 export function decodeRole(name: string, value: string): Role {
-  const kv = object(object(parse(value)['permissions'])['kv']);
-  return { role: name, kv: { read: names(kv['read']), write: names(kv['write']) } };
+  const kv = toObject(toObject(parseObject(value)['permissions'])['kv']);
+  return { role: name, kv: { read: toNames(kv['read']), write: toNames(kv['write']) } };
 }
 
 /** Compares strings by their UTF-8 bytes, which is how etcd sorts its lists. */
@@ -75,18 +75,18 @@ export function withRootRole(user: User): User {
   return { ...user, roles: [...(user.roles ?? []), rootName] };
 }
 
-function names(value: unknown): Names {
+function toNames(value: unknown): Names {
   if (!Array.isArray(value)) return null;
-  return value.filter((one) => typeof one === 'string');
+  return value.filter((item) => typeof item === 'string');
 }
 
-function object(value: unknown): Readonly<Record<string, unknown>> {
+function toObject(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
 
-function parse(text: string): Readonly<Record<string, unknown>> {
+function parseObject(text: string): Readonly<Record<string, unknown>> {
   try {
-    return object(JSON.parse(text));
+    return toObject(JSON.parse(text));
   } catch {
     return {};
   }

@@ -51,40 +51,40 @@ export class AuthState {
   }
 
   user(name: string): Held<User> | undefined {
-    return this.#cached(this.#users, usersPath, name, decodeUser);
+    return this.#lookUp(this.#users, usersPath, name, decodeUser);
   }
 
   /** The root role is built in and not stored. */
   role(name: string): Held<Role> | undefined {
     if (name === rootName) return { value: rootRole, modifiedIndex: 0 };
-    return this.#cached(this.#roles, rolesPath, name, decodeRole);
+    return this.#lookUp(this.#roles, rolesPath, name, decodeRole);
   }
 
   /** Returns sorted names. Like keys, names that start with "_" are hidden. */
   userNames(): readonly string[] {
-    return this.#names(usersPath).sort(byBytes);
+    return this.#listNames(usersPath).sort(byBytes);
   }
 
   /** Returns sorted names, including root. */
   roleNames(): readonly string[] {
-    return [...this.#names(rolesPath), rootName].sort(byBytes);
+    return [...this.#listNames(rolesPath), rootName].sort(byBytes);
   }
 
   /** Caches only entries that exist, so that an attacker cannot fill the cache with made-up names. */
-  #cached<T>(
-    known: Map<string, Held<T>>,
-    folder: string,
+  #lookUp<T>(
+    cache: Map<string, Held<T>>,
+    dir: string,
     name: string,
     decode: (name: string, value: string) => T,
   ): Held<T> | undefined {
-    const kept = known.get(name);
-    if (kept !== undefined) return kept;
+    const cached = cache.get(name);
+    if (cached !== undefined) return cached;
     if (name === '' || name.includes('/') || name === '.' || name === '..') return undefined;
-    const node = this.#read(`${folder}/${name}`);
+    const node = this.#read(`${dir}/${name}`);
     if (node === undefined) return undefined;
-    const held = { value: decode(name, node.value), modifiedIndex: node.modifiedIndex };
-    known.set(name, held);
-    return held;
+    const stored = { value: decode(name, node.value), modifiedIndex: node.modifiedIndex };
+    cache.set(name, stored);
+    return stored;
   }
 
   #read(path: string): { readonly value: string; readonly modifiedIndex: number } | undefined {
@@ -94,9 +94,9 @@ export class AuthState {
     return value === undefined ? undefined : { value, modifiedIndex };
   }
 
-  #names(folder: string): string[] {
-    const result = this.#store.get(folder, { recursive: false, sorted: false });
+  #listNames(dir: string): string[] {
+    const result = this.#store.get(dir, { recursive: false, sorted: false });
     const nodes = result.ok ? (result.event.node.nodes ?? []) : [];
-    return nodes.map((node) => node.key.slice(folder.length + 1));
+    return nodes.map((node) => node.key.slice(dir.length + 1));
   }
 }

@@ -9,30 +9,30 @@
 export type Asker = readonly string[];
 
 export class FairQueue<Job> {
-  readonly #most: number;
-  readonly #all = new Circle<Job>();
+  readonly #sizeMax: number;
+  readonly #root = new Group<Job>();
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(sizeMax: number) {
+    this.#sizeMax = sizeMax;
   }
 
   /**
    * If the queue overflows, returns the evicted job. It belongs to the heaviest requester, and may
    * be `job` itself.
    */
-  add(asker: Asker, job: Job): Job | undefined {
-    this.#all.add(asker, job);
-    return this.#all.size > this.#most ? this.#all.giveUp(asker) : undefined;
+  add(requester: Asker, job: Job): Job | undefined {
+    this.#root.add(requester, job);
+    return this.#root.size > this.#sizeMax ? this.#root.giveUp(requester) : undefined;
   }
 
   next(): Job | undefined {
-    return this.#all.next();
+    return this.#root.next();
   }
 }
 
 /** A node in the tree of requesters. Subgroups are kept in round-robin order, and removed when empty. */
-class Circle<Job> {
-  readonly #circles = new Map<string, Circle<Job>>();
+class Group<Job> {
+  readonly #subgroups = new Map<string, Group<Job>>();
   readonly #jobs: Job[] = [];
   size = 0;
 
@@ -42,32 +42,32 @@ class Circle<Job> {
       this.#jobs.push(job);
       return;
     }
-    const circle = this.#circles.get(name) ?? new Circle<Job>();
-    this.#circles.set(name, circle);
-    circle.add(rest, job);
+    const subgroup = this.#subgroups.get(name) ?? new Group<Job>();
+    this.#subgroups.set(name, subgroup);
+    subgroup.add(rest, job);
   }
 
   next(): Job | undefined {
     if (this.size > 0) this.size -= 1;
-    for (const [name, circle] of this.#circles) {
-      const job = circle.next();
-      this.#circles.delete(name);
-      if (circle.size > 0) this.#circles.set(name, circle);
+    for (const [name, subgroup] of this.#subgroups) {
+      const job = subgroup.next();
+      this.#subgroups.delete(name);
+      if (subgroup.size > 0) this.#subgroups.set(name, subgroup);
       return job;
     }
     return this.#jobs.shift();
   }
 
   /** Removes the newest job of the largest subgroup. On a tie, prefers the requester's own subgroup. */
-  giveUp([own = '', ...rest]: Asker): Job | undefined {
+  giveUp([requesterGroup = '', ...rest]: Asker): Job | undefined {
     this.size -= 1;
-    let largest = own;
-    const sizeOf = (name: string): number => this.#circles.get(name)?.size ?? 0;
-    for (const name of this.#circles.keys()) if (sizeOf(name) > sizeOf(largest)) largest = name;
-    const circle = this.#circles.get(largest);
-    if (circle === undefined) return this.#jobs.pop();
-    const job = circle.giveUp(rest);
-    if (circle.size === 0) this.#circles.delete(largest);
+    let largest = requesterGroup;
+    const sizeOf = (name: string): number => this.#subgroups.get(name)?.size ?? 0;
+    for (const name of this.#subgroups.keys()) if (sizeOf(name) > sizeOf(largest)) largest = name;
+    const subgroup = this.#subgroups.get(largest);
+    if (subgroup === undefined) return this.#jobs.pop();
+    const job = subgroup.giveUp(rest);
+    if (subgroup.size === 0) this.#subgroups.delete(largest);
     return job;
   }
 }

@@ -42,7 +42,7 @@ export function rootOfBoth(v2: RootGate, v3: RootGate | undefined): RootGate {
 }
 
 /** Verification is retried if the password changes meanwhile. After this many attempts, the user is rejected. */
-const roundsMax = 3;
+const attemptsMax = 3;
 
 export class Gate {
   readonly #state: AuthState;
@@ -69,25 +69,26 @@ export class Gate {
   ): Promise<Decision> {
     if (!this.enabled) return 'allowed';
     // Invalid credentials are rejected rather than treated as a guest.
-    const isNamed = authorization !== undefined && authorization !== '';
-    const user = isNamed
+    const hasCredentials = authorization !== undefined && authorization !== '';
+    const user = hasCredentials
       ? await this.#identify(authorization, sender.address)
-      : this.#certified(sender);
+      : this.#certificateUser(sender);
     if (typeof user === 'string') return user;
     const roles = user === undefined ? [guestName] : (user.roles ?? []);
-    return decide(roles.some((role) => this.#permits(role, access)));
+    return toDecision(roles.some((role) => this.#permits(role, access)));
   }
 
   /** Decides whether the sender may change members, users and roles. */
   async isRoot(authorization: string | undefined, sender: Sender = {}): Promise<Decision> {
     if (!this.enabled) return 'allowed';
-    const certified = (authorization ?? '') === '' ? this.#certified(sender) : undefined;
-    const user = certified ?? (await this.#identify(authorization ?? '', sender.address));
+    const certificateUser =
+      (authorization ?? '') === '' ? this.#certificateUser(sender) : undefined;
+    const user = certificateUser ?? (await this.#identify(authorization ?? '', sender.address));
     if (typeof user === 'string') return user;
-    return decide(user.roles?.includes(rootName) === true);
+    return toDecision(user.roles?.includes(rootName) === true);
   }
 
-  #certified({ commonName }: Sender): User | undefined {
+  #certificateUser({ commonName }: Sender): User | undefined {
     return commonName === undefined ? undefined : this.#state.user(commonName)?.value;
   }
 
@@ -102,19 +103,19 @@ export class Gate {
   ): Promise<User | 'refused' | 'busy'> {
     const credentials = parseBasic(authorization);
     if (credentials === undefined) return 'refused';
-    for (let round = 0; round < roundsMax; round += 1) {
-      const asked = this.#state.user(credentials.name)?.value.password;
-      const verdict = await this.#passwords.verify(credentials, asked, address);
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const checkedHash = this.#state.user(credentials.name)?.value.password;
+      const verdict = await this.#passwords.verify(credentials, checkedHash, address);
       if (verdict === 'busy') return 'busy';
       // The user may have changed during the verification, so use the current record.
-      const now = this.#state.user(credentials.name)?.value;
-      if (now?.password !== asked) continue;
-      return verdict === 'right' && now !== undefined ? now : 'refused';
+      const currentUser = this.#state.user(credentials.name)?.value;
+      if (currentUser?.password !== checkedHash) continue;
+      return verdict === 'right' && currentUser !== undefined ? currentUser : 'refused';
     }
     return 'refused';
   }
 }
 
-function decide(allowed: boolean): Decision {
+function toDecision(allowed: boolean): Decision {
   return allowed ? 'allowed' : 'refused';
 }

@@ -18,7 +18,7 @@ type Job = {
   /** An existing hash whose cost and salt are reused, or the cost for a hash with a new salt. */
   readonly like: string | number;
 };
-type Answer = { readonly id: number; readonly hash: string };
+type WorkerResult = { readonly id: number; readonly hash: string };
 
 export interface PasswordHasher {
   /** Hashes with a new salt. Resolves to undefined if the queue is full. Each step of `cost` doubles the time. */
@@ -36,7 +36,7 @@ export class BcryptHasher implements PasswordHasher {
   readonly #pending = new Map<number, (hash: string | undefined) => void>();
   #worker: Worker | undefined;
   #lastId = 0;
-  #closed = false;
+  #isClosed = false;
 
   hash(password: string, cost = costByDefault): Promise<string | undefined> {
     return this.#run({ password, like: cost });
@@ -47,12 +47,12 @@ export class BcryptHasher implements PasswordHasher {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
-    await this.#end()?.terminate();
+    this.#isClosed = true;
+    await this.#detachWorker()?.terminate();
   }
 
   #run(job: Job): Promise<string | undefined> {
-    if (this.#closed || this.#pending.size >= pendingMax) return Promise.resolve(undefined);
+    if (this.#isClosed || this.#pending.size >= pendingMax) return Promise.resolve(undefined);
     const worker = (this.#worker ??= this.#start());
     this.#lastId += 1;
     const id = this.#lastId;
@@ -63,21 +63,21 @@ export class BcryptHasher implements PasswordHasher {
   }
 
   #start(): Worker {
-    const worker = new Worker(`${libraryText()}\n${serving}`, { eval: true });
+    const worker = new Worker(`${bcryptPrelude()}\n${workerScript}`, { eval: true });
     // Do not keep the process alive for the worker.
     worker.unref();
-    worker.on('message', ({ id, hash }: Answer) => {
+    worker.on('message', ({ id, hash }: WorkerResult) => {
       this.#pending.get(id)?.(hash);
       this.#pending.delete(id);
     });
     worker.on('error', () => {
-      if (this.#worker === worker) this.#end();
+      if (this.#worker === worker) this.#detachWorker();
     });
     return worker;
   }
 
   /** Resolves all pending jobs with undefined and returns the worker. The next job starts a new one. */
-  #end(): Worker | undefined {
+  #detachWorker(): Worker | undefined {
     const worker = this.#worker;
     this.#worker = undefined;
     for (const resolve of this.#pending.values()) resolve(undefined);
@@ -90,7 +90,7 @@ export class BcryptHasher implements PasswordHasher {
  * The worker's code, which hashes each job that it receives. It uses the "$2a$" format, which every
  * etcd can read.
  */
-const serving = `
+const workerScript = `
 const { parentPort } = require('node:worker_threads');
 const newSalt = (cost) => '$2a$' + bcrypt.genSaltSync(cost).slice(4);
 parentPort.on('message', ({ id, password, like }) => {
@@ -103,7 +103,8 @@ parentPort.on('message', ({ id, password, like }) => {
 `;
 
 /** Returns script code that defines the library as the constant `bcrypt`. */
-function libraryText(): string {
-  const around = 'const module = { exports: {} }; const exports = module.exports; let define;';
-  return `const bcrypt = (() => { ${around}\n${bcryptSource()}\nreturn module.exports; })();`;
+function bcryptPrelude(): string {
+  const commonJsShim =
+    'const module = { exports: {} }; const exports = module.exports; let define;';
+  return `const bcrypt = (() => { ${commonJsShim}\n${bcryptSource()}\nreturn module.exports; })();`;
 }

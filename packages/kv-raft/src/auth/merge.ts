@@ -22,49 +22,49 @@ export type UserChange = {
 /** A requested change to an existing role. */
 export type RoleChange = { readonly grant: Patterns; readonly revoke: Patterns };
 
-export function mergeUser(old: User, change: UserChange): Merged<User> {
-  const roles = new Set(old.roles);
+export function mergeUser(existing: User, change: UserChange): Merged<User> {
+  const roles = new Set(existing.roles);
   for (const role of change.grant) {
     if (roles.has(role)) {
-      return refuse(409, `Granting duplicate role ${role} for user ${old.user}`);
+      return refuse(409, `Granting duplicate role ${role} for user ${existing.user}`);
     }
     roles.add(role);
   }
   for (const role of change.revoke) {
     if (!roles.delete(role)) {
-      return refuse(409, `Revoking ungranted role ${role} for user ${old.user}`);
+      return refuse(409, `Revoking ungranted role ${role} for user ${existing.user}`);
     }
   }
   const value = {
-    ...old,
-    password: change.password ?? old.password,
+    ...existing,
+    password: change.password ?? existing.password,
     roles: [...roles].sort(byBytes),
   };
-  if (value.password === old.password && sameNames(value.roles, old.roles)) {
-    const why = 'User not updated. Use grant/revoke/password to update the user.';
-    return refuse(400, why);
+  if (value.password === existing.password && sameNames(value.roles, existing.roles)) {
+    const message = 'User not updated. Use grant/revoke/password to update the user.';
+    return refuse(400, message);
   }
   return { ok: true, value };
 }
 
-export function mergeRole(old: Role, change: RoleChange): Merged<Role> {
-  const read = mergePatterns(old.kv.read, change, 'read');
+export function mergeRole(existing: Role, change: RoleChange): Merged<Role> {
+  const read = mergePatterns(existing.kv.read, change, 'read');
   if (!read.ok) return read;
-  const write = mergePatterns(old.kv.write, change, 'write');
+  const write = mergePatterns(existing.kv.write, change, 'write');
   if (!write.ok) return write;
   const kv = { read: read.value, write: write.value };
-  if (sameNames(kv.read, old.kv.read) && sameNames(kv.write, old.kv.write)) {
+  if (sameNames(kv.read, existing.kv.read) && sameNames(kv.write, existing.kv.write)) {
     return refuse(400, 'Role not updated. Use grant/revoke to update the role.');
   }
-  return { ok: true, value: { role: old.role, kv } };
+  return { ok: true, value: { role: existing.role, kv } };
 }
 
 function mergePatterns(
-  old: Names,
+  existing: Names,
   change: RoleChange,
   kind: 'read' | 'write',
 ): Merged<readonly string[]> {
-  const patterns = new Set(old);
+  const patterns = new Set(existing);
   for (const pattern of change.grant[kind] ?? []) {
     if (patterns.has(pattern)) {
       return refuse(409, `Granting duplicate ${kind} permission ${pattern}`);

@@ -13,22 +13,22 @@ export type Verdict = 'right' | 'wrong' | 'busy';
 /** The size of the cache of verified passwords. The oldest entry is evicted first. */
 const verifiedMax = 4096;
 /** Limit on the distinct passwords that one address may have pending for one user. */
-const askingMax = 8;
+const pendingPerRequesterMax = 8;
 /** Limit on all queued passwords: about five seconds of work. */
-const waitingMax = 48;
+const queuedMax = 48;
 
 export class Passwords {
   readonly #hasher: PasswordHasher;
   readonly #revision: () => number;
   readonly #cost: number;
   /** Used for nonexistent users. A comparison with it takes the usual time and never matches. */
-  readonly #nobodysHash: string;
+  readonly #dummyHash: string;
   /** Random for each process, so that the cache reveals nothing about the passwords. */
-  readonly #key = randomBytes(32);
+  readonly #hmacKey = randomBytes(32);
   readonly #verified = new Set<string>();
   readonly #running = new Map<string, Promise<Verdict>>();
-  readonly #asking = new Map<string, number>();
-  readonly #waiting = new FairQueue<(hasTurn: boolean) => void>(waitingMax);
+  readonly #pendingCounts = new Map<string, number>();
+  readonly #queue = new FairQueue<(isAcquired: boolean) => void>(queuedMax);
   #isBusy = false;
   #verifiedRevision = 0;
 
@@ -37,7 +37,7 @@ export class Passwords {
     this.#hasher = hasher;
     this.#revision = revision;
     this.#cost = cost;
-    this.#nobodysHash = `$2a$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
+    this.#dummyHash = `$2a$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
   }
 
   /** Hashes a password for storage. Resolves to undefined if the hasher is overloaded. */
@@ -52,22 +52,22 @@ export class Passwords {
    */
   async verify(
     credentials: Credentials,
-    stored: string | undefined,
+    storedHash: string | undefined,
     address = '',
   ): Promise<Verdict> {
     if (Buffer.byteLength(credentials.password) > passwordBytesMax) return 'wrong';
-    const digest = this.#digest(credentials, stored);
+    const digest = this.#digest(credentials, storedHash);
     if (this.#isVerified(digest)) return 'right';
     // Concurrent identical requests, such as those from one client's connections, share one
     // verification.
     const running = this.#running.get(digest);
     if (running !== undefined) return running;
-    const asked = this.#ask(credentials, stored, address);
-    this.#running.set(digest, asked);
+    const verification = this.#queueAndCompare(credentials, storedHash, address);
+    this.#running.set(digest, verification);
     const revision = this.#revision();
     try {
-      const verdict = await asked;
-      if (verdict === 'right' && revision === this.#revision()) this.#remember(digest);
+      const verdict = await verification;
+      if (verdict === 'right' && revision === this.#revision()) this.#cache(digest);
       return verdict;
     } finally {
       this.#running.delete(digest);
@@ -79,55 +79,56 @@ export class Passwords {
   }
 
   /** Limits the pending passwords per address and user, so that one user cannot crowd out the others. */
-  async #ask(
+  async #queueAndCompare(
     { name, password }: Credentials,
-    stored: string | undefined,
+    storedHash: string | undefined,
     address: string,
   ): Promise<Verdict> {
     // All nonexistent users share the key "/", which is not a valid name.
-    const asker = [address, stored === undefined ? '/' : name];
-    const whose = JSON.stringify(asker);
-    const asking = this.#asking.get(whose) ?? 0;
-    if (asking >= askingMax) return 'busy';
-    this.#asking.set(whose, asking + 1);
+    const requester = [address, storedHash === undefined ? '/' : name];
+    const requesterId = JSON.stringify(requester);
+    const pendingCount = this.#pendingCounts.get(requesterId) ?? 0;
+    if (pendingCount >= pendingPerRequesterMax) return 'busy';
+    this.#pendingCounts.set(requesterId, pendingCount + 1);
     try {
-      if (!(await this.#turn(asker))) return 'busy';
-      return await this.#compare(password, stored).finally(() => this.#pass());
+      if (!(await this.#acquireHasher(requester))) return 'busy';
+      return await this.#compare(password, storedHash).finally(() => this.#releaseHasher());
     } finally {
-      const left = (this.#asking.get(whose) ?? 1) - 1;
-      if (left > 0) this.#asking.set(whose, left);
-      else this.#asking.delete(whose);
+      const remaining = (this.#pendingCounts.get(requesterId) ?? 1) - 1;
+      if (remaining > 0) this.#pendingCounts.set(requesterId, remaining);
+      else this.#pendingCounts.delete(requesterId);
     }
   }
 
   /** Resolves to true once the requester may use the hasher, or to false if it was evicted from the queue. */
-  #turn(asker: Asker): Promise<boolean> {
+  #acquireHasher(requester: Asker): Promise<boolean> {
     if (!this.#isBusy) {
       this.#isBusy = true;
       return Promise.resolve(true);
     }
-    return new Promise((resolve) => this.#waiting.add(asker, resolve)?.(false));
+    return new Promise((resolve) => this.#queue.add(requester, resolve)?.(false));
   }
 
-  #pass(): void {
-    const next = this.#waiting.next();
+  #releaseHasher(): void {
+    const next = this.#queue.next();
     if (next === undefined) this.#isBusy = false;
     else next(true);
   }
 
-  async #compare(password: string, stored: string | undefined): Promise<Verdict> {
+  async #compare(password: string, storedHash: string | undefined): Promise<Verdict> {
     // Treat a stored value that is not a hash like a nonexistent user, so that the timing reveals
     // nothing.
-    const isHash = stored !== undefined && /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/.test(stored);
-    const like = isHash ? stored : this.#nobodysHash;
-    const hash = await this.#hasher.hashLike(password, like);
+    const isHash =
+      storedHash !== undefined && /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/.test(storedHash);
+    const referenceHash = isHash ? storedHash : this.#dummyHash;
+    const hash = await this.#hasher.hashLike(password, referenceHash);
     if (hash === undefined) return 'busy';
-    return sameText(hash, like) && isHash ? 'right' : 'wrong';
+    return timingSafeTextEqual(hash, referenceHash) && isHash ? 'right' : 'wrong';
   }
 
-  #digest({ name, password }: Credentials, stored: string | undefined): string {
-    const text = JSON.stringify([name, password, stored ?? null]);
-    return createHmac('sha256', this.#key).update(text).digest('base64');
+  #digest({ name, password }: Credentials, storedHash: string | undefined): string {
+    const text = JSON.stringify([name, password, storedHash ?? null]);
+    return createHmac('sha256', this.#hmacKey).update(text).digest('base64');
   }
 
   #isVerified(digest: string): boolean {
@@ -137,7 +138,7 @@ export class Passwords {
     return this.#verified.has(digest);
   }
 
-  #remember(digest: string): void {
+  #cache(digest: string): void {
     for (const oldest of this.#verified) {
       if (this.#verified.size < verifiedMax) break;
       this.#verified.delete(oldest);
@@ -147,7 +148,7 @@ export class Passwords {
 }
 
 /** Compares in constant time. */
-function sameText(left: string, right: string): boolean {
+function timingSafeTextEqual(left: string, right: string): boolean {
   const a = Buffer.from(left);
   const b = Buffer.from(right);
   return a.length === b.length && timingSafeEqual(a, b);

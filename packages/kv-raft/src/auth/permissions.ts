@@ -20,11 +20,11 @@ export type KeyAccess = {
 /** The root role permits everything. Other roles permit nothing for an unknown method. */
 export function permits(role: Role, access: KeyAccess): boolean {
   if (role.role === rootName) return true;
-  const patterns = patternsFor(role, access.method) ?? [];
+  const patterns = selectPatterns(role, access.method) ?? [];
   return patterns.some((pattern) => covers(pattern, access));
 }
 
-function patternsFor({ kv }: Role, method: KeyMethodName): readonly string[] | null {
+function selectPatterns({ kv }: Role, method: KeyMethodName): readonly string[] | null {
   switch (method) {
     case 'GET':
     case 'HEAD':
@@ -40,15 +40,15 @@ function patternsFor({ kv }: Role, method: KeyMethodName): readonly string[] | n
 }
 
 function covers(pattern: string, { method, key, recursive }: KeyAccess): boolean {
-  if (!pattern.endsWith('*')) return !recursive && withoutSlash(pattern) === key;
+  if (!pattern.endsWith('*')) return !recursive && trimTrailingSlash(pattern) === key;
   const prefix = pattern.slice(0, -1);
   if (key.startsWith(prefix)) return true;
   // Reading or posting to a directory concerns its children, so "/a/*" is enough for "/a". Writing
   // or deleting the directory itself is not covered.
-  const meansContent = method === 'GET' || method === 'HEAD' || method === 'POST';
-  return meansContent && prefix === `${key}/`;
+  const targetsChildren = method === 'GET' || method === 'HEAD' || method === 'POST';
+  return targetsChildren && prefix === `${key}/`;
 }
 
-function withoutSlash(pattern: string): string {
+function trimTrailingSlash(pattern: string): string {
   return pattern.length > 1 && pattern.endsWith('/') ? pattern.slice(0, -1) : pattern;
 }

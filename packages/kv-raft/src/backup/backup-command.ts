@@ -10,24 +10,29 @@ import {
 } from '@corral/kit';
 import { backUp } from './backup.js';
 
-const names = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
+const flagNames = ['data-dir', 'wal-dir', 'backup-dir', 'backup-wal-dir'];
 
 /** Returns the exit code: 0 on success, 1 if the backup failed, 2 for a usage error. */
 export async function runBackup(
-  words: readonly string[],
+  args: readonly string[],
   stderr: (text: string) => void,
 ): Promise<number> {
-  const known = new Map(names.map((name) => [name, { boolean: false }]));
-  const read = parseGoFlags(words, known);
-  const [extra] = read.ok ? read.flags.rest : [];
-  if (!read.ok || extra !== undefined) {
-    const why = read.ok ? `unexpected argument ${extra ?? ''}` : goFlagsMessage(read.problem);
-    stderr(`${why}\nusage: etcd2 backup ${names.map((name) => `--${name} DIR`).join(' ')}\n`);
+  const flagSpecs = new Map(flagNames.map((name) => [name, { boolean: false }]));
+  const parsed = parseGoFlags(args, flagSpecs);
+  const [extraArg] = parsed.ok ? parsed.flags.rest : [];
+  if (!parsed.ok || extraArg !== undefined) {
+    const reason = parsed.ok
+      ? `unexpected argument ${extraArg ?? ''}`
+      : goFlagsMessage(parsed.problem);
+    stderr(
+      `${reason}\nusage: etcd2 backup ${flagNames.map((name) => `--${name} DIR`).join(' ')}\n`,
+    );
     return 2;
   }
-  const value = (name: string): string | undefined => read.flags.values.get(name) || undefined;
+  const flagValue = (name: string): string | undefined =>
+    parsed.flags.values.get(name) || undefined;
   const logger = jsonLogger({ clock: systemClock, write: stderr });
-  const [dataDir, backupDir] = [value('data-dir'), value('backup-dir')];
+  const [dataDir, backupDir] = [flagValue('data-dir'), flagValue('backup-dir')];
   if (dataDir === undefined || backupDir === undefined) {
     const missing = dataDir === undefined ? '--data-dir' : '--backup-dir';
     stderr(`cannot back up: ${missing} is required\n`);
@@ -35,8 +40,8 @@ export async function runBackup(
   }
   try {
     await backUp({
-      from: { dataDir, walDir: value('wal-dir') },
-      to: { dataDir: backupDir, walDir: value('backup-wal-dir') },
+      from: { dataDir, walDir: flagValue('wal-dir') },
+      to: { dataDir: backupDir, walDir: flagValue('backup-wal-dir') },
       clock: systemClock,
       prng: randomPrng(),
       logger,

@@ -37,29 +37,29 @@ export type BackupResult = {
  */
 export async function backUp(options: BackupOptions): Promise<BackupResult> {
   const { from, to, fs, prng, logger } = options;
-  refuseFull(to.dataDir);
+  requireEmptyDataDir(to.dataDir);
   if (isEtcdData(from)) return backUpEtcd(options);
   const { hardState, snapshot, entries } = await readMember(options, logger);
-  const identity = { clusterId: newId(prng), memberId: newId(prng) };
-  const base = snapshot?.meta.index ?? 0;
-  const commitIndex = Math.max(hardState.commit, base);
-  const behind = entries.filter(({ index }) => index > base);
+  const identity = { clusterId: generateId(prng), memberId: generateId(prng) };
+  const snapshotIndex = snapshot?.meta.index ?? 0;
+  const commitIndex = Math.max(hardState.commit, snapshotIndex);
+  const entriesAfterSnapshot = entries.filter(({ index }) => index > snapshotIndex);
   const target = { ...options, ...to, walDir: to.walDir };
   // An injected file system is not shared with other processes, so it needs no lock.
   const lock = fs === undefined ? await holdDataDir(target) : undefined;
   try {
-    refuseFull(to.dataDir);
+    requireEmptyDataDir(to.dataDir);
     await createMember(target, {
       identity,
       hardState: { term: hardState.term, vote: undefined, commit: commitIndex },
       snapshot,
-      entries: behind,
+      entries: entriesAfterSnapshot,
     });
   } finally {
     lock?.release();
   }
   logger.info('backed up', { from: from.dataDir, to: to.dataDir, commitIndex });
-  return { identity, lastIndex: behind.at(-1)?.index ?? base, commitIndex };
+  return { identity, lastIndex: entriesAfterSnapshot.at(-1)?.index ?? snapshotIndex, commitIndex };
 }
 
 /** Creates a Corral backup from the data directory of a real etcd, which may be running. */
@@ -67,10 +67,10 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   const { from, to, prng, logger } = options;
   const data = await readEtcdData(from, logger);
   const token = `backup ${data.memberId} ${prng.next()}`;
-  const naming = { peerUrls: defaultPeerUrls, token };
+  const newMember = { peerUrls: defaultPeerUrls, token };
   const target = { ...options, ...to, walDir: to.walDir };
-  const claim = await holdDataDir(target);
-  const identity = await createFromEtcd(target, data, naming).finally(() => claim.release());
+  const lock = await holdDataDir(target);
+  const identity = await createFromEtcd(target, data, newMember).finally(() => lock.release());
   logger.info(
     `backed up the data of a real ${nameOf(data)}: to start from the backup, use ` +
       '--force-new-cluster',
@@ -82,7 +82,7 @@ async function backUpEtcd(options: BackupOptions): Promise<BackupResult> {
   return { identity, lastIndex: data.index, commitIndex: data.index };
 }
 
-type Place = { readonly index: number; readonly term: number };
+type LogPosition = { readonly index: number; readonly term: number };
 
 /**
  * Backs up a cluster by copying the member with the most up-to-date log, compared as in a Raft
@@ -97,21 +97,25 @@ export async function backUpNewest({
 }): Promise<BackupResult> {
   let [newest] = from;
   if (from.length === 1) return backUp({ ...options, from: newest });
-  let last: Place = { index: 0, term: 0 };
-  for (const folders of from) {
-    const found = await lastPlace(folders, options.logger);
-    if (found.term < last.term || (found.term === last.term && found.index <= last.index)) continue;
-    [newest, last] = [folders, found];
+  let newestPosition: LogPosition = { index: 0, term: 0 };
+  for (const dirs of from) {
+    const position = await readLastLogPosition(dirs, options.logger);
+    if (
+      position.term < newestPosition.term ||
+      (position.term === newestPosition.term && position.index <= newestPosition.index)
+    )
+      continue;
+    [newest, newestPosition] = [dirs, position];
   }
   return backUp({ ...options, from: newest });
 }
 
-async function lastPlace(from: MemberFolders, logger: Logger): Promise<Place> {
+async function readLastLogPosition(from: MemberFolders, logger: Logger): Promise<LogPosition> {
   const { snapshot, entries } = await readMember({ from }, logger);
   return entries.at(-1) ?? snapshot?.meta ?? { index: 0, term: 0 };
 }
 
-function refuseFull(dataDir: string): void {
+function requireEmptyDataDir(dataDir: string): void {
   const { content } = inspectDataDir(dataDir);
   if (content === 'empty') return;
   throw new DiskError(
@@ -122,12 +126,12 @@ function refuseFull(dataDir: string): void {
   );
 }
 
-function newId(prng: Prng): string {
-  const half = (): string =>
+function generateId(prng: Prng): string {
+  const randomHex32 = (): string =>
     prng
       .below(2 ** 32)
       .toString(16)
       .padStart(8, '0');
   // Zero is not a valid ID.
-  return BigInt(`0x${half()}${half()}`).toString(16).replace(/^0$/, '1');
+  return BigInt(`0x${randomHex32()}${randomHex32()}`).toString(16).replace(/^0$/, '1');
 }

@@ -24,7 +24,11 @@ export async function forceNewCluster(
   logger: Logger,
   peerUrls: readonly string[] = defaultPeerUrls,
 ): Promise<RecoveredState> {
-  const { state, appended } = standalone(recovered, membersIn(recovered.snapshot), peerUrls);
+  const { state, appended } = standalone(
+    recovered,
+    readSnapshotMemberIds(recovered.snapshot),
+    peerUrls,
+  );
   const { hardState } = state;
   const runs = appended.length === 0 ? [] : [appended];
   await storage.save({ runs, hardState, installed: undefined });
@@ -33,7 +37,7 @@ export async function forceNewCluster(
       'next start',
     {
       memberId: recovered.identity.memberId,
-      removed: appended.map(({ change }) => change).flatMap(removedBy),
+      removed: appended.map(({ change }) => change).flatMap(removedNodeIds),
       keptUncommitted: hardState.commit - appended.length - recovered.hardState.commit,
     },
   );
@@ -48,27 +52,31 @@ export async function forceNewCluster(
  */
 export function standalone(
   recovered: RecoveredState,
-  announced: readonly NodeId[] = [],
+  snapshotMemberIds: readonly NodeId[] = [],
   peerUrls: readonly string[] = defaultPeerUrls,
 ): {
   readonly state: RecoveredState;
   readonly appended: readonly Entry[];
 } {
   const { identity, snapshot, entries, hardState } = recovered;
-  const base = snapshot?.meta.index ?? 0;
+  const snapshotIndex = snapshot?.meta.index ?? 0;
   const voters = new Set<NodeId>(snapshot?.meta.voters ?? []);
   // Also remove members that were announced but never joined.
-  const members = new Set<NodeId>([...voters, ...(snapshot?.meta.learners ?? []), ...announced]);
+  const members = new Set<NodeId>([
+    ...voters,
+    ...(snapshot?.meta.learners ?? []),
+    ...snapshotMemberIds,
+  ]);
   for (const { index, change } of entries) {
-    if (index <= base || change === undefined) continue;
+    if (index <= snapshotIndex || change === undefined) continue;
     const { kind, node } = change;
     if (kind === 'remove') members.delete(node);
     else members.add(node);
     if (kind === 'remove') voters.delete(node);
     else if (kind === 'add') voters.add(node);
   }
-  const lastIndex = entries.at(-1)?.index ?? base;
-  const changes = decree({ id: identity.memberId, peerUrls }, members, voters);
+  const lastIndex = entries.at(-1)?.index ?? snapshotIndex;
+  const changes = forcedMembershipChanges({ id: identity.memberId, peerUrls }, members, voters);
   const appended = changes.map((change, i): Entry => {
     const index = lastIndex + 1 + i;
     return { index, term: hardState.term, kind: 'membership', data: new Uint8Array(0), change };
@@ -82,31 +90,31 @@ export function standalone(
 }
 
 /** Returns the IDs of all members in `snapshot`, including those that were only announced. */
-function membersIn(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
+function readSnapshotMemberIds(snapshot: RecoveredState['snapshot']): readonly NodeId[] {
   if (snapshot === undefined) return [];
   const machine = new V2Machine(() => undefined);
   machine.restore(new StateReader(snapshot.chunks).first());
   return machine.members.list().map(({ id }) => id);
 }
 
-function decree(
+function forcedMembershipChanges(
   self: { readonly id: NodeId; readonly peerUrls: readonly string[] },
   members: ReadonlySet<NodeId>,
   voters: ReadonlySet<NodeId>,
 ): MembershipChange[] {
-  const context = (peerUrls: readonly string[]): Uint8Array =>
+  const encodeContext = (peerUrls: readonly string[]): Uint8Array =>
     encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
-  const others = [...members].filter((id) => id !== self.id).sort(compareIds);
-  const changes = others.map((node): MembershipChange => {
-    return { kind: 'remove', node, context: context([]) };
+  const otherIds = [...members].filter((id) => id !== self.id).sort(compareIds);
+  const changes = otherIds.map((node): MembershipChange => {
+    return { kind: 'remove', node, context: encodeContext([]) };
   });
   // Add this member first, because a configuration without voters cannot elect a leader.
   if (!voters.has(self.id)) {
-    changes.unshift({ kind: 'add', node: self.id, context: context(self.peerUrls) });
+    changes.unshift({ kind: 'add', node: self.id, context: encodeContext(self.peerUrls) });
   }
   return changes;
 }
 
-function removedBy(change: MembershipChange | undefined): NodeId[] {
+function removedNodeIds(change: MembershipChange | undefined): NodeId[] {
   return change?.kind === 'remove' ? [change.node] : [];
 }

@@ -13,7 +13,7 @@ const checkTimeoutMs = 1_000;
 /** Handles --initial-cluster-state existing. Throws BootstrapError (E_JOIN) with etcd's messages. */
 export async function planJoin(
   config: ServerConfig,
-  dialling: Dialling,
+  dialOptions: Dialling,
 ): Promise<BootstrapPlan & { readonly kind: 'join' }> {
   if (config.discovery !== undefined) {
     throw new BootstrapError(
@@ -21,36 +21,41 @@ export async function planJoin(
       'discovery URL should not be set when joining existing initial cluster',
     );
   }
-  const { initialCluster, name, initialAdvertisePeerUrls: own } = config;
+  const { initialCluster, name, initialAdvertisePeerUrls: localPeerUrls } = config;
   if (!initialCluster.has(name)) {
     throw new BootstrapError(
       'E_BOOTSTRAP_FLAGS',
       `couldn't find local name "${name}" in the initial cluster configuration`,
     );
   }
-  const others = [...initialCluster]
-    .filter(([other]) => other !== name)
+  const otherPeerUrls = [...initialCluster]
+    .filter(([otherName]) => otherName !== name)
     .flatMap(([, urls]) => urls);
-  const remote = await fetchCluster(others, { timeoutMs: joinTimeoutMs, ...dialling });
-  if (remote === undefined) {
+  const remoteCluster = await fetchCluster(otherPeerUrls, {
+    timeoutMs: joinTimeoutMs,
+    ...dialOptions,
+  });
+  if (remoteCluster === undefined) {
     throw new BootstrapError(
       'E_JOIN',
       'cannot fetch cluster info from peer urls: could not retrieve cluster information from the ' +
         'given urls',
     );
   }
-  if (remote.members.length !== initialCluster.size) {
+  if (remoteCluster.members.length !== initialCluster.size) {
     throw new BootstrapError(
       'E_JOIN',
       `error validating peerURLs: member count is unequal: the cluster has ` +
-        `${remote.members.length} members, --initial-cluster lists ${initialCluster.size}. List ` +
+        `${remoteCluster.members.length} members, --initial-cluster lists ${initialCluster.size}. List ` +
         'all members as "etcdctl member add" printed them',
     );
   }
-  const key = (urls: readonly string[]): string => [...urls].sort().join();
-  const byUrls = new Map(remote.members.map((member) => [key(member.peerUrls), member]));
+  const urlsKey = (urls: readonly string[]): string => [...urls].sort().join();
+  const membersByUrls = new Map(
+    remoteCluster.members.map((member) => [urlsKey(member.peerUrls), member]),
+  );
   const members = [...initialCluster].map(([memberName, peerUrls]) => {
-    const member = byUrls.get(key(peerUrls));
+    const member = membersByUrls.get(urlsKey(peerUrls));
     if (member !== undefined) return { id: member.id, name: memberName, peerUrls };
     throw new BootstrapError(
       'E_JOIN',
@@ -58,16 +63,16 @@ export async function planJoin(
         `${peerUrls.join(',')} (${memberName}) is not in the cluster`,
     );
   });
-  const self = byUrls.get(key(own));
+  const self = membersByUrls.get(urlsKey(localPeerUrls));
   if (self === undefined) {
     throw new BootstrapError(
       'E_JOIN',
-      `error validating peerURLs: ${own.join(',')} is not a member. Add it first: etcdctl member ` +
-        `add ${name} ${own[0] ?? ''}`,
+      `error validating peerURLs: ${localPeerUrls.join(',')} is not a member. Add it first: etcdctl member ` +
+        `add ${name} ${localPeerUrls[0] ?? ''}`,
     );
   }
   if (self.clientUrls.length > 0) throw bootstrappedBefore(self.id);
-  return { kind: 'join', clusterId: remote.clusterId, memberId: self.id, members };
+  return { kind: 'join', clusterId: remoteCluster.clusterId, memberId: self.id, members };
 }
 
 /**
@@ -76,14 +81,17 @@ export async function planJoin(
  */
 export async function refuseIfBootstrapped(
   plan: BootstrapPlan & { readonly kind: 'new' },
-  dialling: Dialling,
+  dialOptions: Dialling,
 ): Promise<void> {
-  const others = plan.members
+  const otherPeerUrls = plan.members
     .filter((member) => member.id !== plan.memberId)
     .flatMap((member) => member.peerUrls);
-  if (others.length === 0) return;
-  const remote = await fetchCluster(others, { timeoutMs: checkTimeoutMs, ...dialling });
-  const self = remote?.members.find((member) => member.id === plan.memberId);
+  if (otherPeerUrls.length === 0) return;
+  const remoteCluster = await fetchCluster(otherPeerUrls, {
+    timeoutMs: checkTimeoutMs,
+    ...dialOptions,
+  });
+  const self = remoteCluster?.members.find((member) => member.id === plan.memberId);
   if (self === undefined || self.clientUrls.length === 0) return;
   throw bootstrappedBefore(plan.memberId);
 }

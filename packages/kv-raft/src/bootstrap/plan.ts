@@ -36,10 +36,15 @@ export function planNewCluster(
   cluster: ReadonlyMap<string, readonly string[]>,
   token: string,
 ): BootstrapPlan & { readonly kind: 'new' } {
-  const own = checkOwnEntry(config, cluster);
+  const localPeerUrls = checkLocalPeerUrls(config, cluster);
   const members = membersOf(cluster, token);
   const ids = members.map((member) => member.id);
-  return { kind: 'new', clusterId: clusterId(ids), memberId: memberId(own, token), members };
+  return {
+    kind: 'new',
+    clusterId: clusterId(ids),
+    memberId: memberId(localPeerUrls, token),
+    members,
+  };
 }
 
 /** Returns the members of an initial cluster, sorted by ID. Throws BootstrapError if a URL appears twice. */
@@ -47,15 +52,15 @@ export function membersOf(
   cluster: ReadonlyMap<string, readonly string[]>,
   token: string,
 ): BootstrapMember[] {
-  const seen = new Set<string>();
+  const seenUrls = new Set<string>();
   for (const url of [...cluster.values()].flat()) {
-    if (seen.has(url)) {
+    if (seenUrls.has(url)) {
       throw new BootstrapError(
         'E_BOOTSTRAP_FLAGS',
-        `initial cluster ${clusterText(cluster)} has duplicate url`,
+        `initial cluster ${formatInitialCluster(cluster)} has duplicate url`,
       );
     }
-    seen.add(url);
+    seenUrls.add(url);
   }
   return [...cluster]
     .map(([name, peerUrls]) => ({ id: memberId(peerUrls, token), name, peerUrls }))
@@ -63,28 +68,28 @@ export function membersOf(
 }
 
 /** Returns this member's peer URLs in `cluster`. Throws unless they match the URLs that it advertises. */
-function checkOwnEntry(
+function checkLocalPeerUrls(
   config: Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls'>,
   cluster: ReadonlyMap<string, readonly string[]>,
 ): readonly string[] {
   const { name, initialAdvertisePeerUrls: advertised } = config;
-  const own = cluster.get(name);
-  if (own === undefined) {
+  const localPeerUrls = cluster.get(name);
+  if (localPeerUrls === undefined) {
     throw new BootstrapError(
       'E_BOOTSTRAP_FLAGS',
       `couldn't find local name "${name}" in the initial cluster configuration`,
     );
   }
-  if ([...own].sort().join() === [...advertised].sort().join()) return own;
-  const wanted = advertised.map((url) => `${name}=${url}`).join(',');
+  if ([...localPeerUrls].sort().join() === [...advertised].sort().join()) return localPeerUrls;
+  const expectedEntries = advertised.map((url) => `${name}=${url}`).join(',');
   throw new BootstrapError(
     'E_BOOTSTRAP_FLAGS',
-    `--initial-cluster must include ${wanted} given --initial-advertise-peer-urls=` +
+    `--initial-cluster must include ${expectedEntries} given --initial-advertise-peer-urls=` +
       `${advertised.join(',')}. Forgot to set --initial-cluster or --initial-advertise-peer-urls? ` +
       'If you want to use discovery service, please set --discovery flag',
   );
 }
 
-export function clusterText(cluster: ReadonlyMap<string, readonly string[]>): string {
+export function formatInitialCluster(cluster: ReadonlyMap<string, readonly string[]>): string {
   return [...cluster].flatMap(([name, urls]) => urls.map((url) => `${name}=${url}`)).join(',');
 }

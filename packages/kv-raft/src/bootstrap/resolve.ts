@@ -19,19 +19,19 @@ import type { BootstrapPlan } from './plan.js';
 /** Returns the bootstrap plan for a member that has no log yet. Throws BootstrapError. */
 export async function resolveBootstrap(
   options: StartOptions,
-  dialling: Dialling,
+  dialOptions: Dialling,
 ): Promise<BootstrapPlan> {
   const { logger } = options;
-  const config = await withCluster(options);
+  const config = await resolveInitialCluster(options);
   if (config.initialClusterState === 'existing') {
     const { planJoin } = await import('./join.js');
-    return planJoin(config, dialling);
+    return planJoin(config, dialOptions);
   }
   if (config.discovery === undefined) {
     const plan = planNewCluster(config, config.initialCluster, config.initialClusterToken);
     if (plan.members.length > 1) {
       const { refuseIfBootstrapped } = await import('./join.js');
-      await refuseIfBootstrapped(plan, dialling);
+      await refuseIfBootstrapped(plan, dialOptions);
     }
     return plan;
   }
@@ -59,23 +59,23 @@ export async function resolveBootstrap(
  * member's advertised peer URLs resolve to the same addresses as its entry in the cluster, that
  * entry's URLs replace them.
  */
-async function withCluster(options: StartOptions): Promise<ServerConfig> {
+async function resolveInitialCluster(options: StartOptions): Promise<ServerConfig> {
   const config = { ...options.config, initialCluster: await initialClusterOf(options) };
   const { name, initialCluster, initialAdvertisePeerUrls: advertised } = config;
-  const listed = initialCluster.get(name);
-  if (config.discoverySrv !== undefined && listed === undefined) {
+  const listedUrls = initialCluster.get(name);
+  if (config.discoverySrv !== undefined && listedUrls === undefined) {
     throw new BootstrapError(
       'E_DISCOVERY',
       `error setting up initial cluster: cannot find local etcd member "${name}" in SRV ` +
         `records: no record resolves to ${advertised.join(', ')}`,
     );
   }
-  const inOrder = (urls: readonly string[]): string => [...urls].sort().join();
-  if (config.discovery !== undefined || listed === undefined) return config;
-  if (inOrder(listed) === inOrder(advertised)) return config;
+  const urlsKey = (urls: readonly string[]): string => [...urls].sort().join();
+  if (config.discovery !== undefined || listedUrls === undefined) return config;
+  if (urlsKey(listedUrls) === urlsKey(advertised)) return config;
   const { sameAddresses } = await import('@corral/server-kit/srv');
-  const same = await sameAddresses(listed, advertised, await namesOf(options));
-  return same ? { ...config, initialAdvertisePeerUrls: listed } : config;
+  const haveSameAddresses = await sameAddresses(listedUrls, advertised, await namesOf(options));
+  return haveSameAddresses ? { ...config, initialAdvertisePeerUrls: listedUrls } : config;
 }
 
 export const DiscoveryState = {
@@ -91,10 +91,10 @@ export const DiscoveryState = {
 
   warnIgnored(config: ServerConfig, logger: Logger): void {
     if (config.discovery === undefined) return;
-    const wal = config.walDir ?? join(config.dataDir, 'member', 'wal');
+    const walDir = config.walDir ?? join(config.dataDir, 'member', 'wal');
     logger.warn(
       'discovery token ignored since a cluster has already been initialized. Valid log found at ' +
-        `"${wal}"`,
+        `"${walDir}"`,
     );
   },
 };

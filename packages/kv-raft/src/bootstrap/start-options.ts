@@ -25,5 +25,5 @@ export type StartOptions = ServerContext & {
    * Called when this member is removed from the cluster. `dirs` holds the data directories that
    * were chosen at startup.
    */
-  readonly onRemoved: (folders: MemberFolders) => void;
+  readonly onRemoved: (dirs: MemberFolders) => void;
 };

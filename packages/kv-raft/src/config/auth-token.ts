@@ -29,38 +29,38 @@ export type WebTokenOptions = {
   readonly unknown: readonly string[];
 };
 
-const known = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
+const knownOptions = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 const defaultTtl = '5m';
 
 /** Returns undefined for simple tokens. Throws `Refused` if the value is invalid. */
 export function readAuthToken(text: string): WebTokenOptions | undefined {
-  const [kind, ...words] = text.split(',');
+  const [kind, ...optionArgs] = text.split(',');
   if (kind === 'simple' || kind === '') return undefined;
-  const refuse = (why: string): Refused =>
-    new Refused(1, `-auth-token=${text} cannot be used: ${why}`);
-  if (kind !== 'jwt') throw refuse(`unknown token type "${kind ?? ''}". Use simple or jwt`);
+  const invalidFlag = (reason: string): Refused =>
+    new Refused(1, `-auth-token=${text} cannot be used: ${reason}`);
+  if (kind !== 'jwt') throw invalidFlag(`unknown token type "${kind ?? ''}". Use simple or jwt`);
   const options = new Map<string, string>();
-  for (const word of words) {
-    const [, name, value] = /^([^=]+)=([^=]*)$/.exec(word) ?? [];
-    if (name === undefined || value === undefined) throw refuse(`"${word}" is not NAME=VALUE`);
-    if (options.has(name)) throw refuse(`${name} is specified twice`);
+  for (const arg of optionArgs) {
+    const [, name, value] = /^([^=]+)=([^=]*)$/.exec(arg) ?? [];
+    if (name === undefined || value === undefined) throw invalidFlag(`"${arg}" is not NAME=VALUE`);
+    if (options.has(name)) throw invalidFlag(`${name} is specified twice`);
     options.set(name, value);
   }
   const method = options.get('sign-method') ?? '';
-  if (!signMethods.some((one) => one === method)) {
-    const near = nearestName(method, signMethods);
-    const hint = near === undefined ? signMethods.join(', ') : near;
-    throw refuse(`unknown sign-method "${method}". Use ${hint}`);
+  if (!signMethods.some((candidate) => candidate === method)) {
+    const suggestion = nearestName(method, signMethods);
+    const hint = suggestion === undefined ? signMethods.join(', ') : suggestion;
+    throw invalidFlag(`unknown sign-method "${method}". Use ${hint}`);
   }
   const ttl = options.get('ttl') ?? defaultTtl;
   const ttlMs = parseGoDuration(ttl);
   if (ttlMs === undefined || ttlMs <= 0)
-    throw refuse(`ttl "${ttl}" is not a duration. Use a value such as 10m`);
-  const fileOf = (name: string): string | undefined => options.get(name) || undefined;
-  const [publicKey, privateKey] = [fileOf('pub-key'), fileOf('priv-key')];
+    throw invalidFlag(`ttl "${ttl}" is not a duration. Use a value such as 10m`);
+  const keyFile = (name: string): string | undefined => options.get(name) || undefined;
+  const [publicKey, privateKey] = [keyFile('pub-key'), keyFile('priv-key')];
   if (privateKey === undefined && (publicKey === undefined || method.startsWith('HS'))) {
-    throw refuse('the key is missing. Specify it with priv-key=FILE');
+    throw invalidFlag('the key is missing. Specify it with priv-key=FILE');
   }
-  const unknown = [...options.keys()].filter((name) => !known.includes(name));
+  const unknown = [...options.keys()].filter((name) => !knownOptions.includes(name));
   return { signMethod: method, publicKey, privateKey, ttlMs, unknown };
 }

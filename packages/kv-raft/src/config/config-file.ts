@@ -8,7 +8,7 @@ import { Refused } from '@corral/server-kit';
 import type { ConfigFile, Given, Flag, Program } from '@corral/server-kit';
 
 /** Maps each `section.key` to the flag that it sets. */
-const inSections: ReadonlyMap<string, string> = new Map([
+const flagsBySectionKey: ReadonlyMap<string, string> = new Map([
   ...(['', 'peer-'] as const).flatMap((prefix) => {
     const section = prefix === '' ? 'client-transport-security' : 'peer-transport-security';
     const names = ['cert-file', 'key-file', 'client-cert-auth', 'trusted-ca-file'];
@@ -26,9 +26,9 @@ const inSections: ReadonlyMap<string, string> = new Map([
   ['socket-options.reuse-address', 'socket-reuse-address'],
   ['discovery-config.token', 'discovery-token'],
 ]);
-const sectionOf = new Map([...inSections].map(([key, flag]) => [flag, key]));
-const otherNames = new Map([
-  ...inSections,
+const sectionKeysByFlag = new Map([...flagsBySectionKey].map(([key, flag]) => [flag, key]));
+const flagAliases = new Map([
+  ...flagsBySectionKey,
   ['experimental-snapshot-catch-up-entries', 'experimental-snapshot-catchup-entries'],
 ]);
 
@@ -39,7 +39,7 @@ const otherNames = new Map([
 const hintsMax = 100;
 
 /** Flags that are YAML lists in the file and comma-separated on the command line. */
-const lists = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
+const listFlagPattern = /^(cipher-suites|log-outputs|.*-cert-allowed-(hostname|cn))$/;
 
 /**
  * Parses YAML 1.1 without time types, like etcd's parser: `yes` is true, the last of duplicate keys
@@ -70,29 +70,35 @@ export function readConfigFile(program: Program, path: string, content: unknown)
   const values = new Map<string, Given>();
   const warnings: string[] = [];
   const flags = new Map(
-    program.flags.flatMap((one) => [one.name, one.formerly ?? one.name].map((name) => [name, one])),
+    program.flags.flatMap((flag) =>
+      [flag.name, flag.formerly ?? flag.name].map((name) => [name, flag]),
+    ),
   );
-  const known = [...flags.keys(), ...otherNames.keys()];
-  const take = (key: string, value: unknown): void => {
-    const name = otherNames.get(key) ?? key;
+  const knownKeys = [...flags.keys(), ...flagAliases.keys()];
+  const applySetting = (key: string, value: unknown): void => {
+    const name = flagAliases.get(key) ?? key;
     const flag = flags.get(name);
-    const place = sectionOf.get(key);
-    if (flag === undefined || place !== undefined) {
-      const near = place ?? (warnings.length < hintsMax ? nearestName(key, known) : undefined);
-      const hint = near === undefined ? '' : `. Did you mean ${near}?`;
+    const sectionKey = sectionKeysByFlag.get(key);
+    if (flag === undefined || sectionKey !== undefined) {
+      const suggestion =
+        sectionKey ?? (warnings.length < hintsMax ? nearestName(key, knownKeys) : undefined);
+      const hint = suggestion === undefined ? '' : `. Did you mean ${suggestion}?`;
       warnings.push(`${path} has an unknown setting: ${key}${hint}`);
       return;
     }
     // A key without a value keeps the default.
     if (value === null) return;
-    const text = textOf(flag, value);
-    if (text === undefined) throw new Refused(1, `${path}: ${key} must be ${wantedBy(flag)}`);
+    const text = toFlagValue(flag, value);
+    if (text === undefined)
+      throw new Refused(1, `${path}: ${key} must be ${describeExpectedType(flag)}`);
     if (text !== '') values.set(name, { value: text, where: `${key} in ${path}` });
   };
-  for (const [key, value] of entriesOf(content)) {
-    const isSection = known.some((name) => name.startsWith(`${key}.`));
-    if (!isSection) take(key, value);
-    else for (const [name, one] of entriesOf(value)) take(`${key}.${name}`, one);
+  for (const [key, value] of objectEntries(content)) {
+    const isSection = knownKeys.some((name) => name.startsWith(`${key}.`));
+    if (!isSection) applySetting(key, value);
+    else
+      for (const [name, sectionValue] of objectEntries(value))
+        applySetting(`${key}.${name}`, sectionValue);
   }
   return { path, values, warnings };
 }
@@ -101,9 +107,9 @@ export function readConfigFile(program: Program, path: string, content: unknown)
  * Formats a YAML value as it would appear on the command line. Returns undefined if the value has
  * the wrong type.
  */
-function textOf({ name, kind }: Flag, value: unknown): string | undefined {
-  if (lists.test(name)) {
-    const isList = Array.isArray(value) && value.every((one) => typeof one === 'string');
+function toFlagValue({ name, kind }: Flag, value: unknown): string | undefined {
+  if (listFlagPattern.test(name)) {
+    const isList = Array.isArray(value) && value.every((item) => typeof item === 'string');
     return isList ? value.join(',') : undefined;
   }
   switch (kind) {
@@ -122,8 +128,8 @@ function textOf({ name, kind }: Flag, value: unknown): string | undefined {
   }
 }
 
-function wantedBy({ name, kind }: Flag): string {
-  if (lists.test(name)) return 'a list: [ONE, TWO]';
+function describeExpectedType({ name, kind }: Flag): string {
+  if (listFlagPattern.test(name)) return 'a list: [ONE, TWO]';
   switch (kind) {
     case 'number':
     case 'integer':
@@ -140,6 +146,6 @@ function wantedBy({ name, kind }: Flag): string {
   }
 }
 
-function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
+function objectEntries(value: unknown): readonly (readonly [string, unknown])[] {
   return typeof value === 'object' && value !== null ? Object.entries(value) : [];
 }

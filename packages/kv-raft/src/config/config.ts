@@ -39,14 +39,14 @@ export type ConfigResult = FlagsResult<ServerConfig>;
  * unknown flag or a malformed value, and 1 for conflicting or unsupported settings.
  */
 export function readConfig(
-  words: readonly string[],
+  args: readonly string[],
   environment: Environment,
-  asked: Program = etcd2,
+  baseProgram: Program = etcd2,
   file?: ConfigFile,
 ): ConfigResult {
-  const program = variantOf(asked, words, environment);
-  return readFlags({ program, words, environment, file }, (collected) => {
-    const notices = [...collected.notices, ...judgeFeatures(collected)];
+  const program = selectProgramVariant(baseProgram, args, environment);
+  return readFlags({ program, words: args, environment, file }, (collected) => {
+    const notices = [...collected.notices, ...checkFeatureGates(collected)];
     const config = convert(program, { ...collected, notices });
     check(collected, config);
     return config;
@@ -57,40 +57,47 @@ export function readConfig(
  * Two etcd2 flags affect how the others are parsed: `--enable-v3` adds the flags of etcd 3.6, and
  * `--defaults` selects the default values.
  */
-function variantOf(program: Program, words: readonly string[], environment: Environment): Program {
+function selectProgramVariant(
+  program: Program,
+  args: readonly string[],
+  environment: Environment,
+): Program {
   if (program !== etcd2) return program;
-  const said = (name: string): string => saidOf(name, etcd2WithV3, words, environment) ?? '';
-  const withApis = parseGoBoolean(said('enable-v3')) === true ? etcd2WithV3 : etcd2;
-  return said('defaults') === '3.6' ? withDefaultsOfEtcd(withApis) : withApis;
+  const flagValue = (name: string): string => saidOf(name, etcd2WithV3, args, environment) ?? '';
+  const apiVariant = parseGoBoolean(flagValue('enable-v3')) === true ? etcd2WithV3 : etcd2;
+  return flagValue('defaults') === '3.6' ? withDefaultsOfEtcd(apiVariant) : apiVariant;
 }
 
 /**
  * Returns notices about feature gates that have no effect in Corral. Throws `Refused` for
  * unsupported or conflicting gates.
  */
-function judgeFeatures({ values, given }: Collected): readonly string[] {
+function checkFeatureGates({ values, given }: Collected): readonly string[] {
   const text = values.get('feature-gates') ?? '';
-  const asked = readFeatures(text);
-  const older = features.filter(({ formerly = '' }) => given.has(formerly));
-  const twice = older.find(({ name }) => asked.has(name));
-  if (twice !== undefined) {
-    const both = `--${twice.formerly ?? ''} and --feature-gates=${twice.name}`;
+  const requestedGates = readFeatures(text);
+  const legacyFlagFeatures = features.filter(({ formerly = '' }) => given.has(formerly));
+  const conflict = legacyFlagFeatures.find(({ name }) => requestedGates.has(name));
+  if (conflict !== undefined) {
+    const bothFlags = `--${conflict.formerly ?? ''} and --feature-gates=${conflict.name}`;
     throw new Refused(
       1,
-      `cannot specify both flags: ${both} at the same time. Use only --feature-gates`,
+      `cannot specify both flags: ${bothFlags} at the same time. Use only --feature-gates`,
     );
   }
-  const isOn = (name: string): boolean =>
-    asked.get(name) ??
-    older.some((one) => one.name === name && parseGoBoolean(values.get(one.formerly ?? '') ?? ''));
-  if (isOn('LeaseCheckpointPersist') && !isOn('LeaseCheckpoint')) {
-    const needed = 'requires enabling feature gate LeaseCheckpoint';
-    throw new Refused(1, `enabling feature gate LeaseCheckpointPersist ${needed}`);
+  const isEnabled = (name: string): boolean =>
+    requestedGates.get(name) ??
+    legacyFlagFeatures.some(
+      (feature) =>
+        feature.name === name && parseGoBoolean(values.get(feature.formerly ?? '') ?? ''),
+    );
+  if (isEnabled('LeaseCheckpointPersist') && !isEnabled('LeaseCheckpoint')) {
+    const requirement = 'requires enabling feature gate LeaseCheckpoint';
+    throw new Refused(1, `enabling feature gate LeaseCheckpointPersist ${requirement}`);
   }
   return changedFeatures(text).map(({ name, value, idle, missing }) => {
-    const word = `--feature-gates=${name}=${value}`;
-    if (missing === undefined) return `${word} has no effect: ${idle ?? ''}`;
-    throw new Refused(1, `${word} is not supported: ${missing}. Remove it`);
+    const flag = `--feature-gates=${name}=${value}`;
+    if (missing === undefined) return `${flag} has no effect: ${idle ?? ''}`;
+    throw new Refused(1, `${flag} is not supported: ${missing}. Remove it`);
   });
 }
 
@@ -114,7 +121,7 @@ function convert(program: Program, collected: Collected) {
 }
 
 function readStorage(settings: Settings, warnings: string[]) {
-  const { optional, number, isOn } = settings;
+  const { optional, number, isOn: isEnabled } = settings;
   return {
     dataDir: readDataDir(settings, warnings),
     walDir: optional('wal-dir'),
@@ -126,12 +133,12 @@ function readStorage(settings: Settings, warnings: string[]) {
     maxWals: number('max-wals'),
     diskReserveBytes: number('disk-reserve'),
     /** Only takes effect if the member already has data. */
-    forceNewCluster: isOn('force-new-cluster'),
+    forceNewCluster: isEnabled('force-new-cluster'),
   } as const;
 }
 
 function readClustering(settings: Settings, program: Program) {
-  const { text, given, optional, number, isOn, urls } = settings;
+  const { text, given, optional, number, isOn: isEnabled, urls } = settings;
   const name = text('name');
   const initialAdvertisePeerUrls = urls('initial-advertise-peer-urls');
   const initialClusterText = given.has('initial-cluster')
@@ -158,7 +165,7 @@ function readClustering(settings: Settings, program: Program) {
     discoverySrvName: optional('discovery-srv-name'),
     discoveryFallback: text('discovery-fallback') === 'exit' ? 'exit' : 'proxy',
     discoveryProxy: optional('discovery-proxy'),
-    strictReconfigCheck: isOn('strict-reconfig-check'),
+    strictReconfigCheck: isEnabled('strict-reconfig-check'),
     /** Undefined means etcd's default. */
     learnersMax: optional('max-learners') === undefined ? undefined : number('max-learners'),
     /** Whether to serve clients even while there is no leader, as etcd 2.3 does. */
@@ -168,10 +175,10 @@ function readClustering(settings: Settings, program: Program) {
   } as const;
 }
 
-function readApis({ text, number, isOn }: Settings, program: Program) {
+function readApis({ text, number, isOn: isEnabled }: Settings, program: Program) {
   return {
-    enableV2: program.name === 'etcd2' || isOn('enable-v2'),
-    enableV3: program.name === 'etcd' || isOn('enable-v3'),
+    enableV2: program.name === 'etcd2' || isEnabled('enable-v2'),
+    enableV3: program.name === 'etcd' || isEnabled('enable-v3'),
     v3: readV3Settings(text),
     corsOrigins: text('cors')
       .split(',')
@@ -180,13 +187,13 @@ function readApis({ text, number, isOn }: Settings, program: Program) {
     failover: text('failover') === 'etcd' ? 'etcd' : 'quick',
     /** The number of events kept in the watch history. */
     watchHistory: number('watch-history'),
-    strictRequests: isOn('strict-requests'),
+    strictRequests: isEnabled('strict-requests'),
   } as const;
 }
 
-function readProcess({ number, isOn }: Settings) {
+function readProcess({ number, isOn: isEnabled }: Settings) {
   return {
-    enablePprof: isOn('enable-pprof'),
+    enablePprof: isEnabled('enable-pprof'),
     removedExitCode: number('removed-exit-code'),
   } as const;
 }
@@ -207,7 +214,7 @@ function readLimits({ number }: Settings): RequestLimits {
 }
 
 function check({ given }: Collected, config: ServerConfig): void {
-  checkOwnFlags(config);
+  checkCorralFlags(config);
   const { heartbeatMs, electionMs, discovery, discoveryFallback, proxy } = config;
   checkBootstrapFlags(given, config);
   const mayFallBack = discovery !== undefined && discoveryFallback === 'proxy';
@@ -233,7 +240,7 @@ function check({ given }: Collected, config: ServerConfig): void {
   }
 }
 
-function checkOwnFlags({ watchHistory, removedExitCode }: ServerConfig): void {
+function checkCorralFlags({ watchHistory, removedExitCode }: ServerConfig): void {
   if (watchHistory < historyMax) {
     throw verifying(`-watch-history[${watchHistory}] must be at least ${historyMax}, as in etcd`);
   }

@@ -17,8 +17,8 @@ export type Feature = {
 export const checksItself =
   'each member verifies the checksums of its own files. To compare members, run etcdctl ' +
   'endpoint hashkv';
-const leasesLast = 'a new leader always knows the remaining TTL of each lease';
-const noDatabase =
+const leaseCheckpointReason = 'a new leader always knows the remaining TTL of each lease';
+const noDatabaseReason =
   'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' +
   'snapshots';
 
@@ -42,28 +42,28 @@ export const features: readonly Feature[] = [
     isOn: false,
     stage: 'Alpha',
     formerly: 'experimental-enable-lease-checkpoint',
-    idle: leasesLast,
+    idle: leaseCheckpointReason,
   },
   {
     name: 'LeaseCheckpointPersist',
     isOn: false,
     stage: 'Alpha',
     formerly: 'experimental-enable-lease-checkpoint-persist',
-    idle: leasesLast,
+    idle: leaseCheckpointReason,
   },
   {
     name: 'StopGRPCServiceOnDefrag',
     isOn: false,
     stage: 'Alpha',
     formerly: 'experimental-stop-grpc-service-on-defrag',
-    idle: noDatabase,
+    idle: noDatabaseReason,
   },
   {
     name: 'TxnModeWriteWithSharedBuffer',
     isOn: true,
     stage: 'Beta',
     formerly: 'experimental-txn-mode-write-with-shared-buffer',
-    idle: noDatabase,
+    idle: noDatabaseReason,
   },
   {
     name: 'SetMemberLocalAddr',
@@ -80,47 +80,49 @@ export const featureNames = features.map(({ name }) => name).join(', ');
  * Error with etcd's message.
  */
 export function readFeatures(text: string): ReadonlyMap<string, boolean> {
-  const stages = new Map<string, boolean>();
-  const single = new Map<string, boolean>();
-  for (const part of text.split(',').filter((one) => one !== '')) {
-    const [name = '', ...rest] = part.split('=').map((one) => one.trim());
+  const stageGates = new Map<string, boolean>();
+  const featureGates = new Map<string, boolean>();
+  for (const assignment of text.split(',').filter((item) => item !== '')) {
+    const [name = '', ...rest] = assignment.split('=').map((field) => field.trim());
     if (rest.length === 0) throw new Error(`missing bool value for ${name}`);
-    const word = rest.join('=');
-    const isOn = parseGoBoolean(word);
+    const value = rest.join('=');
+    const isOn = parseGoBoolean(value);
     if (isOn === undefined) {
-      throw new Error(`invalid value of ${name}=${word}, err: must be true or false`);
+      throw new Error(`invalid value of ${name}=${value}, err: must be true or false`);
     }
     const isStage = name === 'AllAlpha' || name === 'AllBeta';
-    if (!isStage && !features.some((one) => one.name === name)) {
-      const near = nearestName(
+    if (!isStage && !features.some((feature) => feature.name === name)) {
+      const suggestion = nearestName(
         name,
-        features.map((one) => one.name),
+        features.map((feature) => feature.name),
       );
-      const hint = near === undefined ? '' : `. Did you mean ${near}?`;
+      const hint = suggestion === undefined ? '' : `. Did you mean ${suggestion}?`;
       throw new Error(`unrecognized feature gate: ${name}${hint}`);
     }
-    (isStage ? stages : single).set(name, isOn);
+    (isStage ? stageGates : featureGates).set(name, isOn);
   }
-  const ofStages = features.flatMap(({ name, stage }) => {
-    const isOn = stages.get(`All${stage}`);
+  const gatesFromStages = features.flatMap(({ name, stage }) => {
+    const isOn = stageGates.get(`All${stage}`);
     return isOn === undefined ? [] : [[name, isOn] as const];
   });
-  return new Map([...ofStages, ...single]);
+  return new Map([...gatesFromStages, ...featureGates]);
 }
 
 /** Returns the names of the enabled features. `flagValue` returns the value of a flag, or '' if it is not set. */
-export function enabledFeatures(text: (flag: string) => string): ReadonlySet<string> {
-  const asked = readFeatures(text('feature-gates'));
-  const isOn = ({ name, formerly, isOn: byItself }: Feature): boolean =>
-    asked.get(name) ?? parseGoBoolean(formerly === undefined ? '' : text(formerly)) ?? byItself;
+export function enabledFeatures(flagValue: (flag: string) => string): ReadonlySet<string> {
+  const requestedGates = readFeatures(flagValue('feature-gates'));
+  const isOn = ({ name, formerly, isOn: isOnByDefault }: Feature): boolean =>
+    requestedGates.get(name) ??
+    parseGoBoolean(formerly === undefined ? '' : flagValue(formerly)) ??
+    isOnByDefault;
   return new Set(features.filter(isOn).map(({ name }) => name));
 }
 
 /** Returns the features that `text` sets to a non-default value. */
 export function changedFeatures(text: string): readonly (Feature & { readonly value: boolean })[] {
-  const asked = readFeatures(text);
-  return features.flatMap((one) => {
-    const value = asked.get(one.name) ?? one.isOn;
-    return value === one.isOn ? [] : [{ ...one, value }];
+  const requestedGates = readFeatures(text);
+  return features.flatMap((feature) => {
+    const value = requestedGates.get(feature.name) ?? feature.isOn;
+    return value === feature.isOn ? [] : [{ ...feature, value }];
   });
 }

@@ -6,8 +6,8 @@ import { failovers } from './failover.js';
 import { checksItself, featureNames, features, readFeatures } from './features.js';
 import { serverVersion, v3ServerVersion } from './version.js';
 
-const peers = 'http://localhost:2380';
-const clients = 'http://localhost:2379';
+const defaultPeerUrl = 'http://localhost:2380';
+const defaultClientUrl = 'http://localhost:2379';
 const noDatabase = {
   idle:
     'Corral has no bbolt database; it keeps keys in memory and persists them in the log and ' +
@@ -17,48 +17,52 @@ const noTracing = 'Corral does not support tracing';
 const noV3Discovery = {
   missing: 'Corral has no v3 discovery. Use --discovery or --initial-cluster',
 };
-const v3DiscoveryIdle = { idle: 'Corral has no v3 discovery' };
+const v3DiscoveryUnused = { idle: 'Corral has no v3 discovery' };
 const needsV3 = { missing: 'use --enable-v3' };
-const notToldApart = {
+const noCertFiltering = {
   missing: 'Corral does not filter certificates by name or by revocation list',
 };
-const oneForBoth = {
+const noSeparatePeerCert = {
   missing: 'use one peer certificate that is valid for both server and client authentication',
 };
-const gatewayNeedsNone = { idle: 'the JSON gateway does not need a certificate' };
-const givenUpSooner = { idle: 'an unresponsive member is disconnected after one election timeout' };
+const gatewayCertUnused = { idle: 'the JSON gateway does not need a certificate' };
+const raftTimeoutUnused = {
+  idle: 'an unresponsive member is disconnected after one election timeout',
+};
 
-type Remarks = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
-type Described = Omit<Flag, 'group'>;
+type FlagExtras = Pick<Flag, 'choices' | 'check' | 'missing' | 'idle'>;
+type UngroupedFlag = Omit<Flag, 'group'>;
 
 function flag(
   name: string,
   kind: FlagKind,
   fallback: string,
   help: string,
-  remarks: Remarks = {},
-): Described {
-  return { name, kind, fallback, help, ...remarks };
+  extras: FlagExtras = {},
+): UngroupedFlag {
+  return { name, kind, fallback, help, ...extras };
 }
 
 /** Defines a flag that has the prefix `experimental-` in etcd 3.5. */
-function renamed(...[name, kind, fallback, help, remarks]: Parameters<typeof flag>): Described {
-  return { ...flag(name, kind, fallback, help, remarks), formerly: `experimental-${name}` };
+function formerlyExperimental(
+  ...[name, kind, fallback, help, extras]: Parameters<typeof flag>
+): UngroupedFlag {
+  return { ...flag(name, kind, fallback, help, extras), formerly: `experimental-${name}` };
 }
 
 /** Defines formerly experimental flags that have no effect in Corral, all for the same reason. */
-function idle(
-  why: string,
+function noEffectFlags(
+  reason: string,
   ...rows: readonly (readonly [string, FlagKind, string, string])[]
-): readonly Described[] {
-  return rows.map((row) => renamed(...row, { idle: why }));
+): readonly UngroupedFlag[] {
+  return rows.map((row) => formerlyExperimental(...row, { idle: reason }));
 }
 
-function group(name: string, flags: readonly Described[]): readonly Flag[] {
-  return flags.map((one) => ({ ...one, group: name }));
+function group(name: string, flags: readonly UngroupedFlag[]): readonly Flag[] {
+  return flags.map((definition) => ({ ...definition, group: name }));
 }
 
-const member = group('member', [
+const memberFlags = group('member', [
   flag('name', 'text', 'default', 'human-readable name of this member'),
   flag('data-dir', 'text', '', 'data directory (default NAME.etcd)'),
   flag('wal-dir', 'text', '', 'directory of the write-ahead log (default in data-dir)'),
@@ -74,8 +78,8 @@ const member = group('member', [
       idle: 'the first election always starts without delay',
     },
   ),
-  flag('listen-peer-urls', 'urls', peers, 'URLs to listen on for peer traffic'),
-  flag('listen-client-urls', 'urls', clients, 'URLs to listen on for client traffic'),
+  flag('listen-peer-urls', 'urls', defaultPeerUrl, 'URLs to listen on for peer traffic'),
+  flag('listen-client-urls', 'urls', defaultClientUrl, 'URLs to listen on for client traffic'),
   flag(
     'listen-client-http-urls',
     'text',
@@ -150,16 +154,33 @@ const member = group('member', [
       idle: 'SO_REUSEADDR is always set',
     },
   ),
-  flag('raft-read-timeout', 'duration', '5s', 'read timeout for peer connections', givenUpSooner),
-  flag('raft-write-timeout', 'duration', '5s', 'write timeout for peer connections', givenUpSooner),
+  flag(
+    'raft-read-timeout',
+    'duration',
+    '5s',
+    'read timeout for peer connections',
+    raftTimeoutUnused,
+  ),
+  flag(
+    'raft-write-timeout',
+    'duration',
+    '5s',
+    'write timeout for peer connections',
+    raftTimeoutUnused,
+  ),
 ]);
 
-const clustering = group('clustering', [
-  flag('initial-advertise-peer-urls', 'urls', peers, 'peer URLs to advertise to the other members'),
+const clusteringFlags = group('clustering', [
+  flag(
+    'initial-advertise-peer-urls',
+    'urls',
+    defaultPeerUrl,
+    'peer URLs to advertise to the other members',
+  ),
   flag(
     'initial-cluster',
     'text',
-    `default=${peers}`,
+    `default=${defaultPeerUrl}`,
     'initial members, as a comma-separated list of NAME=URL',
   ),
   flag(
@@ -177,7 +198,7 @@ const clustering = group('clustering', [
     'etcd-cluster',
     'token that distinguishes this cluster from others during bootstrap',
   ),
-  flag('advertise-client-urls', 'urls', clients, 'client URLs to advertise to clients'),
+  flag('advertise-client-urls', 'urls', defaultClientUrl, 'client URLs to advertise to clients'),
   flag('discovery', 'text', '', 'discovery URL'),
   flag(
     'discovery-fallback',
@@ -222,7 +243,7 @@ const clustering = group('clustering', [
       ['password', 'text', '', 'v3 discovery: password'],
     ] as const
   ).map(([name, kind, fallback, help]) =>
-    flag(`discovery-${name}`, kind, fallback, help, v3DiscoveryIdle),
+    flag(`discovery-${name}`, kind, fallback, help, v3DiscoveryUnused),
   ),
   flag('discovery-srv', 'text', '', 'DNS domain whose SRV records list the members'),
   flag('discovery-srv-name', 'text', '', 'suffix of the SRV record names'),
@@ -254,7 +275,7 @@ const clustering = group('clustering', [
   }),
 ]);
 
-const security = group('security', [
+const securityFlags = group('security', [
   flag('cert-file', 'text', '', 'TLS certificate file for client connections'),
   flag('key-file', 'text', '', 'TLS key file for client connections'),
   flag(
@@ -262,17 +283,17 @@ const security = group('security', [
     'text',
     '',
     'client certificate file for the JSON gateway',
-    gatewayNeedsNone,
+    gatewayCertUnused,
   ),
-  flag('client-key-file', 'text', '', 'client key file for the JSON gateway', gatewayNeedsNone),
+  flag('client-key-file', 'text', '', 'client key file for the JSON gateway', gatewayCertUnused),
   flag('client-cert-auth', 'boolean', 'false', 'require client certificates'),
-  flag('client-crl-file', 'text', '', 'revocation list for client certificates', notToldApart),
+  flag('client-crl-file', 'text', '', 'revocation list for client certificates', noCertFiltering),
   flag(
     'client-cert-allowed-hostname',
     'text',
     '',
     'host names allowed in client certificates',
-    notToldApart,
+    noCertFiltering,
   ),
   flag('trusted-ca-file', 'text', '', 'CA file for verifying client certificates'),
   flag('auto-tls', 'boolean', 'false', 'generate a self-signed certificate for client connections'),
@@ -283,9 +304,15 @@ const security = group('security', [
     'text',
     '',
     'separate certificate file for outgoing peer connections',
-    oneForBoth,
+    noSeparatePeerCert,
   ),
-  flag('peer-client-key-file', 'text', '', 'key file for peer-client-cert-file', oneForBoth),
+  flag(
+    'peer-client-key-file',
+    'text',
+    '',
+    'key file for peer-client-cert-file',
+    noSeparatePeerCert,
+  ),
   flag('peer-client-cert-auth', 'boolean', 'false', 'require client certificates from peers'),
   flag('peer-trusted-ca-file', 'text', '', 'CA file for verifying peer certificates'),
   flag(
@@ -295,20 +322,20 @@ const security = group('security', [
     'generate a self-signed certificate for peer connections',
   ),
   flag('self-signed-cert-validity', 'number', '1', 'validity of generated certificates, in years'),
-  flag('peer-crl-file', 'text', '', 'revocation list for peer certificates', notToldApart),
+  flag('peer-crl-file', 'text', '', 'revocation list for peer certificates', noCertFiltering),
   flag(
     'peer-cert-allowed-cn',
     'text',
     '',
     'common names allowed in peer certificates',
-    notToldApart,
+    noCertFiltering,
   ),
   flag(
     'peer-cert-allowed-hostname',
     'text',
     '',
     'host names allowed in peer certificates',
-    notToldApart,
+    noCertFiltering,
   ),
   flag('cipher-suites', 'text', '', 'allowed TLS 1.2 cipher suites, by their Go names'),
   flag('tls-min-version', 'choice', 'TLS1.2', 'minimum TLS version', {
@@ -325,7 +352,7 @@ const security = group('security', [
   }),
 ]);
 
-const auth = group('auth', [
+const authFlags = group('auth', [
   flag(
     'auth-token',
     'text',
@@ -336,7 +363,7 @@ const auth = group('auth', [
   flag('bcrypt-cost', 'number', '10', 'bcrypt cost for password hashes, from 4 to 31'),
 ]);
 
-const monitoring = group('monitoring', [
+const monitoringFlags = group('monitoring', [
   flag('enable-pprof', 'boolean', 'false', 'serve Node.js profiles under /debug/pprof/'),
   flag('metrics', 'choice', 'basic', 'basic, or extensive to include gRPC latency histograms', {
     choices: ['basic', 'extensive'],
@@ -374,7 +401,7 @@ const monitoring = group('monitoring', [
 ]);
 
 /** Flags that were experimental in etcd 3.5. */
-const newer = group('newer', [
+const newerFlags = group('newer', [
   flag(
     'feature-gates',
     'features',
@@ -384,24 +411,24 @@ const newer = group('newer', [
       check: readFeatures,
     },
   ),
-  renamed(
+  formerlyExperimental(
     'watch-progress-notify-interval',
     'duration',
     '10m',
     'interval between progress notifications on idle watches',
   ),
-  renamed(
+  formerlyExperimental(
     'max-learners',
     'number',
     '1',
     'maximum number of learners; use the same value on all members',
   ),
-  ...idle(
+  ...noEffectFlags(
     checksItself,
     ['corrupt-check-time', 'duration', '0s', 'interval between corruption checks'],
     ['compact-hash-check-time', 'duration', '1m', 'interval between compaction hash checks'],
   ),
-  ...idle(
+  ...noEffectFlags(
     noDatabase.idle,
     [
       'compaction-batch-limit',
@@ -418,41 +445,47 @@ const newer = group('newer', [
       'defragment at startup if that frees this many megabytes',
     ],
   ),
-  ...idle('Corral does not support downgrades', [
+  ...noEffectFlags('Corral does not support downgrades', [
     'downgrade-check-time',
     'duration',
     '5s',
     'interval between downgrade status checks',
   ]),
-  renamed(
+  formerlyExperimental(
     'warning-apply-duration',
     'duration',
     '100ms',
     'log a warning for writes and reads that take longer than this',
   ),
-  ...idle('slow requests appear only in the metrics', [
+  ...noEffectFlags('slow requests appear only in the metrics', [
     'warning-unary-request-duration',
     'duration',
     '300ms',
     'log a warning for unary requests that take longer than this',
   ]),
-  ...idle('the number and total size of retained entries are fixed', [
+  ...noEffectFlags('the number and total size of retained entries are fixed', [
     'snapshot-catchup-entries',
     'number',
     '5000',
     'number of entries to keep for slow followers',
   ]),
-  renamed(
+  formerlyExperimental(
     'peer-skip-client-san-verification',
     'boolean',
     'false',
     'do not verify the names in peer certificates',
     { missing: 'use certificates that include the hosts of the peer URLs' },
   ),
-  renamed('enable-distributed-tracing', 'boolean', 'false', 'enable distributed tracing', {
-    missing: noTracing,
-  }),
-  ...idle(
+  formerlyExperimental(
+    'enable-distributed-tracing',
+    'boolean',
+    'false',
+    'enable distributed tracing',
+    {
+      missing: noTracing,
+    },
+  ),
+  ...noEffectFlags(
     noTracing,
     ['distributed-tracing-address', 'text', 'localhost:4317', 'address of the tracing collector'],
     ['distributed-tracing-service-name', 'text', 'etcd', 'service name in traces'],
@@ -461,13 +494,13 @@ const newer = group('newer', [
   ),
 ]);
 
-const older = group('older', [
-  ...features.flatMap(({ name, formerly, isOn, idle: why }) =>
+const olderFlags = group('older', [
+  ...features.flatMap(({ name, formerly, isOn, idle: reason }) =>
     formerly === undefined
       ? []
       : [
           flag(formerly, 'boolean', String(isOn), `etcd 3.5 flag for the feature gate ${name}`, {
-            ...(why === undefined ? {} : { idle: why }),
+            ...(reason === undefined ? {} : { idle: reason }),
           }),
         ],
   ),
@@ -489,7 +522,7 @@ const older = group('older', [
   ),
 ]);
 
-const corral = [
+const corralFlags = [
   ...group('corral', [
     flag(
       'initial-data',
@@ -578,13 +611,13 @@ const corral = [
           'number of connections per client address (further ones are closed immediately)',
         ],
       ] as const
-    ).map(([name, most]) =>
-      flag(`limit-${name}`, 'number', '0', `maximum ${most}; 0 = same as etcd`),
+    ).map(([name, limitText]) =>
+      flag(`limit-${name}`, 'number', '0', `maximum ${limitText}; 0 = same as etcd`),
     ),
   ),
 ];
 
-const last = [
+const trailingFlags = [
   ...group('unsafe', [
     flag(
       'force-new-cluster',
@@ -608,7 +641,7 @@ const last = [
 ];
 
 /** Flags of etcd 0.4, which are accepted and ignored. */
-const ignored = [
+const ignoredFlags = [
   'cluster-active-size',
   'cluster-remove-delay',
   'cluster-sync-interval',
@@ -629,36 +662,36 @@ export const etcd: Program = {
   version: v3ServerVersion,
   defaults: '3.6',
   flags: [
-    ...member,
-    ...clustering,
-    ...security,
-    ...auth,
-    ...monitoring,
-    ...newer,
-    ...older,
+    ...memberFlags,
+    ...clusteringFlags,
+    ...securityFlags,
+    ...authFlags,
+    ...monitoringFlags,
+    ...newerFlags,
+    ...olderFlags,
     ...proxyFlags,
-    ...corral,
-    ...last,
+    ...corralFlags,
+    ...trailingFlags,
   ],
   refused: [],
-  ignored,
+  ignored: ignoredFlags,
   legacyAddresses: new Map(),
 };
 
-const oldPeers = `${peers},http://localhost:7001`;
-const oldClients = `${clients},http://localhost:4001`;
+const etcd2PeerUrls = `${defaultPeerUrl},http://localhost:7001`;
+const etcd2ClientUrls = `${defaultClientUrl},http://localhost:4001`;
 
 /**
  * How etcd 2.3 differs in flags that it shares with etcd 3.6. These overrides also apply with
  * `--defaults=3.6`, because leaving CORS off is safer.
  */
-const differing: Readonly<Record<string, Partial<Described>>> = {
-  'listen-peer-urls': { fallback: oldPeers },
-  'listen-client-urls': { fallback: oldClients },
+const etcd2Overrides: Readonly<Record<string, Partial<UngroupedFlag>>> = {
+  'listen-peer-urls': { fallback: etcd2PeerUrls },
+  'listen-client-urls': { fallback: etcd2ClientUrls },
   cors: { fallback: '' },
-  'initial-advertise-peer-urls': { fallback: oldPeers },
-  'initial-cluster': { fallback: `default=${peers},default=http://localhost:7001` },
-  'advertise-client-urls': { fallback: oldClients },
+  'initial-advertise-peer-urls': { fallback: etcd2PeerUrls },
+  'initial-cluster': { fallback: `default=${defaultPeerUrl},default=http://localhost:7001` },
+  'advertise-client-urls': { fallback: etcd2ClientUrls },
   'discovery-fallback': { choices: ['exit', 'proxy'] },
   debug: { help: 'log at debug level' },
   'log-package-levels': {
@@ -667,30 +700,35 @@ const differing: Readonly<Record<string, Partial<Described>>> = {
 };
 
 /** The defaults of etcd 2.3 that `--defaults=3.6` replaces. */
-const lenient: Readonly<Record<string, Partial<Described>>> = {
+const etcd2LenientDefaults: Readonly<Record<string, Partial<UngroupedFlag>>> = {
   'strict-reconfig-check': { fallback: 'false' },
 };
 
 /** Copies the named flags of etcd 3.6 into a group of the etcd 2.3 help text, with the overrides for 2.3. */
-function shared(name: string, ...names: readonly string[]): readonly Flag[] {
+function sharedFlags(groupName: string, ...names: readonly string[]): readonly Flag[] {
   return etcd.flags
-    .filter((one) => names.includes(one.name))
-    .map((one) => ({ ...one, ...differing[one.name], ...lenient[one.name], group: name }));
+    .filter((definition) => names.includes(definition.name))
+    .map((definition) => ({
+      ...definition,
+      ...etcd2Overrides[definition.name],
+      ...etcd2LenientDefaults[definition.name],
+      group: groupName,
+    }));
 }
 
 const etcd2Flags = [
-  ...shared('member', 'name', 'data-dir', 'wal-dir', 'snapshot-count', 'heartbeat-interval'),
-  ...shared('member', 'election-timeout', 'listen-peer-urls', 'listen-client-urls'),
-  ...shared('member', 'max-snapshots', 'max-wals', 'cors'),
-  ...shared('clustering', 'initial-advertise-peer-urls', 'initial-cluster'),
-  ...shared('clustering', 'initial-cluster-state', 'initial-cluster-token'),
-  ...shared('clustering', 'advertise-client-urls', 'discovery', 'discovery-fallback'),
-  ...shared('clustering', 'discovery-proxy', 'discovery-srv', 'strict-reconfig-check'),
+  ...sharedFlags('member', 'name', 'data-dir', 'wal-dir', 'snapshot-count', 'heartbeat-interval'),
+  ...sharedFlags('member', 'election-timeout', 'listen-peer-urls', 'listen-client-urls'),
+  ...sharedFlags('member', 'max-snapshots', 'max-wals', 'cors'),
+  ...sharedFlags('clustering', 'initial-advertise-peer-urls', 'initial-cluster'),
+  ...sharedFlags('clustering', 'initial-cluster-state', 'initial-cluster-token'),
+  ...sharedFlags('clustering', 'advertise-client-urls', 'discovery', 'discovery-fallback'),
+  ...sharedFlags('clustering', 'discovery-proxy', 'discovery-srv', 'strict-reconfig-check'),
   ...proxyFlags,
   ...group('security', [
     flag('ca-file', 'text', '', 'deprecated: sets both trusted-ca-file and client-cert-auth'),
   ]),
-  ...shared('security', 'cert-file', 'key-file', 'client-cert-auth', 'trusted-ca-file'),
+  ...sharedFlags('security', 'cert-file', 'key-file', 'client-cert-auth', 'trusted-ca-file'),
   ...group('security', [
     flag(
       'peer-ca-file',
@@ -699,11 +737,11 @@ const etcd2Flags = [
       'deprecated: sets both peer-trusted-ca-file and peer-client-cert-auth',
     ),
   ]),
-  ...shared('security', 'peer-cert-file', 'peer-key-file', 'peer-client-cert-auth'),
-  ...shared('security', 'peer-trusted-ca-file'),
-  ...shared('logging', 'debug', 'log-package-levels'),
-  ...shared('unsafe', 'force-new-cluster'),
-  ...shared('profiling', 'enable-pprof'),
+  ...sharedFlags('security', 'peer-cert-file', 'peer-key-file', 'peer-client-cert-auth'),
+  ...sharedFlags('security', 'peer-trusted-ca-file'),
+  ...sharedFlags('logging', 'debug', 'log-package-levels'),
+  ...sharedFlags('unsafe', 'force-new-cluster'),
+  ...sharedFlags('profiling', 'enable-pprof'),
   ...group('experimental', [
     flag('experimental-v3demo', 'boolean', 'false', 'enable the v3 demo API', needsV3),
     flag('experimental-gRPC-addr', 'text', '127.0.0.1:2378', 'address of the v3 demo API', needsV3),
@@ -731,8 +769,8 @@ const etcd2Flags = [
       { choices: ['2.3', '3.6'] },
     ),
   ]),
-  ...corral,
-  ...shared('version', 'version'),
+  ...corralFlags,
+  ...sharedFlags('version', 'version'),
 ];
 
 export const etcd2: Program = {
@@ -741,7 +779,7 @@ export const etcd2: Program = {
   defaults: '2.3',
   flags: etcd2Flags,
   refused: ['peers', 'peers-file'],
-  ignored,
+  ignored: ignoredFlags,
   // Like the refused and ignored flags, these come from etcd 0.4. Each takes ip:port.
   legacyAddresses: new Map([
     ['addr', 'advertise-client-urls'],
@@ -751,7 +789,7 @@ export const etcd2: Program = {
   ]),
 };
 
-const isOfEtcd2 = new Set([...etcd2Flags.map(({ name }) => name), 'config-file']);
+const etcd2FlagNames = new Set([...etcd2Flags.map(({ name }) => name), 'config-file']);
 
 /**
  * `etcd2` with the v3 API enabled. Unsupported etcd 3.6 flags are left out, so they are as unknown
@@ -762,18 +800,20 @@ export const etcd2WithV3: Program = {
   flags: [
     ...etcd2Flags,
     ...etcd.flags
-      .filter(({ name, missing }) => !isOfEtcd2.has(name) && missing === undefined)
-      .map((one) =>
-        one.name === 'enable-v2'
-          ? { ...one, fallback: 'true', idle: 'etcd2 always serves the v2 API' }
-          : one,
+      .filter(({ name, missing }) => !etcd2FlagNames.has(name) && missing === undefined)
+      .map((definition) =>
+        definition.name === 'enable-v2'
+          ? { ...definition, fallback: 'true', idle: 'etcd2 always serves the v2 API' }
+          : definition,
       ),
   ],
 };
 
 /** Returns a variant of `etcd2` that behaves like `etcd` toward clients but keeps its own command line. */
 export function withDefaultsOfEtcd(program: Program): Program {
-  const strict = etcd.flags.filter(({ name }) => name in lenient);
-  const flags = program.flags.map((one) => strict.find(({ name }) => name === one.name) ?? one);
+  const strictFlags = etcd.flags.filter(({ name }) => name in etcd2LenientDefaults);
+  const flags = program.flags.map(
+    (definition) => strictFlags.find(({ name }) => name === definition.name) ?? definition,
+  );
   return { ...program, defaults: etcd.defaults, flags };
 }

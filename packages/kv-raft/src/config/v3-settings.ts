@@ -29,64 +29,70 @@ export type V3Settings = {
 };
 
 /** `flagValue` returns the value of a flag, or '' if the program has no such flag. Throws `Refused`. */
-export function readV3Settings(text: (flag: string) => string): V3Settings {
-  const number = (name: string): number | undefined => parseGoUnsigned(text(name));
-  const duration = (name: string): number | undefined => parseGoDuration(text(name));
-  const quota = parseGoInteger(text('quota-backend-bytes')) ?? 0;
+export function readV3Settings(flagValue: (flag: string) => string): V3Settings {
+  const unsignedFlag = (name: string): number | undefined => parseGoUnsigned(flagValue(name));
+  const durationFlag = (name: string): number | undefined => parseGoDuration(flagValue(name));
+  const quota = parseGoInteger(flagValue('quota-backend-bytes')) ?? 0;
   const limits = {
     storeBytes: quota === 0 ? undefined : quota < 0 ? Infinity : quota,
-    requestBytes: number('max-request-bytes'),
-    txnOperations: number('max-txn-ops'),
-    watchProgressMs: duration('watch-progress-notify-interval'),
-    slowMs: duration('warning-apply-duration'),
+    requestBytes: unsignedFlag('max-request-bytes'),
+    txnOperations: unsignedFlag('max-txn-ops'),
+    watchProgressMs: durationFlag('watch-progress-notify-interval'),
+    slowMs: durationFlag('warning-apply-duration'),
   };
-  const keepaliveMs = duration('grpc-keepalive-interval');
+  const keepaliveMs = durationFlag('grpc-keepalive-interval');
   const grpc = {
-    streamsMax: number('max-concurrent-streams'),
+    streamsMax: unsignedFlag('max-concurrent-streams'),
     keepaliveIntervalMs: keepaliveMs === 0 ? Infinity : keepaliveMs,
-    keepaliveTimeoutMs: duration('grpc-keepalive-timeout'),
+    keepaliveTimeoutMs: durationFlag('grpc-keepalive-timeout'),
     // If the flag is unset or 0, use the default of Go's gRPC library.
-    pingIntervalMinMs: duration('grpc-keepalive-min-time') || 5 * 60 * 1_000,
+    pingIntervalMinMs: durationFlag('grpc-keepalive-min-time') || 5 * 60 * 1_000,
   };
   return {
-    limits: told(limits),
-    grpc: told(grpc),
-    auth: { ...readAuth(number), ...told({ webTokens: readAuthToken(text('auth-token')) }) },
-    gateway: parseGoBoolean(text('enable-grpc-gateway')) !== false,
-    timesCalls: text('metrics') === 'extensive',
-    features: enabledFeatures(text),
-    compaction: readCompaction(text('auto-compaction-mode'), text('auto-compaction-retention')),
+    limits: omitUndefined(limits),
+    grpc: omitUndefined(grpc),
+    auth: {
+      ...readAuth(unsignedFlag),
+      ...omitUndefined({ webTokens: readAuthToken(flagValue('auth-token')) }),
+    },
+    gateway: parseGoBoolean(flagValue('enable-grpc-gateway')) !== false,
+    timesCalls: flagValue('metrics') === 'extensive',
+    features: enabledFeatures(flagValue),
+    compaction: readCompaction(
+      flagValue('auto-compaction-mode'),
+      flagValue('auto-compaction-retention'),
+    ),
   };
 }
 
-function readAuth(number: (name: string) => number | undefined): V3Settings['auth'] {
-  const [tokenSeconds, bcryptCost] = [number('auth-token-ttl'), number('bcrypt-cost')];
+function readAuth(unsignedFlag: (name: string) => number | undefined): V3Settings['auth'] {
+  const [tokenSeconds, bcryptCost] = [unsignedFlag('auth-token-ttl'), unsignedFlag('bcrypt-cost')];
   if (bcryptCost !== undefined && (bcryptCost < 4 || bcryptCost > 31)) {
     throw new Refused(1, `-bcrypt-cost=${bcryptCost} is invalid: use a number from 4 to 31`);
   }
   // As in etcd, 0 selects the default.
-  return told({ tokenSeconds: tokenSeconds === 0 ? undefined : tokenSeconds, bcryptCost });
+  return omitUndefined({ tokenSeconds: tokenSeconds === 0 ? undefined : tokenSeconds, bcryptCost });
 }
 
-function told<Values extends object>(
+function omitUndefined<Values extends object>(
   values: Values,
 ): {
   [Name in keyof Values]?: Exclude<Values[Name], undefined>;
 } {
   const entries = Object.entries(values).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as ReturnType<typeof told<Values>>;
+  return Object.fromEntries(entries) as ReturnType<typeof omitUndefined<Values>>;
 }
 
 /** A plain number means hours in periodic mode and revisions in revision mode. (etcd 3.5, embed/etcd.go) */
-function readCompaction(mode: string, text: string): AutoCompaction | undefined {
-  const whole = /^\+?\d+$/.test(text) ? Number(text) : undefined;
-  if (text === '' || whole === 0) return undefined;
-  if (mode === 'revision' && whole !== undefined) return { mode, revisions: whole };
-  const periodMs = whole === undefined ? parseGoDuration(text) : whole * 3_600_000;
+function readCompaction(mode: string, retention: string): AutoCompaction | undefined {
+  const count = /^\+?\d+$/.test(retention) ? Number(retention) : undefined;
+  if (retention === '' || count === 0) return undefined;
+  if (mode === 'revision' && count !== undefined) return { mode, revisions: count };
+  const periodMs = count === undefined ? parseGoDuration(retention) : count * 3_600_000;
   if (mode === 'revision' || periodMs === undefined || periodMs < 0) {
-    const wanted =
+    const expected =
       mode === 'revision' ? 'a number of revisions' : 'a number of hours, or a duration such as 5m';
-    throw new Refused(1, `-auto-compaction-retention=${text} is invalid: use ${wanted}`);
+    throw new Refused(1, `-auto-compaction-retention=${retention} is invalid: use ${expected}`);
   }
   return periodMs === 0 ? undefined : { mode: 'periodic', periodMs };
 }

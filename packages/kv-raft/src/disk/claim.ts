@@ -37,15 +37,15 @@ export type Claim = {
  * E_DATA_DIR_LOCKED if another process holds it.
  */
 export async function claimFolder(prefix: string, options: ClaimOptions): Promise<Claim> {
-  const sign = await showLife(prefix, options);
-  const claim = join(options.folder, `${prefix}.holder`);
+  const marker = await showLife(prefix, options);
+  const claimPath = join(options.folder, `${prefix}.holder`);
   try {
-    await take(claim, sign.name, options);
+    await acquire(claimPath, marker.name, options);
   } catch (error) {
-    sign.end();
+    marker.end();
     throw error;
   }
-  return guard(claim, sign, options);
+  return monitorClaim(claimPath, marker, options);
 }
 
 /**
@@ -53,31 +53,31 @@ export async function claimFolder(prefix: string, options: ClaimOptions): Promis
  * detects that here. It cannot use its clock to notice the pause, because the clock stops too when
  * the machine is suspended. So `confirm` checks the claim on every call.
  */
-function guard(claim: string, sign: Sign, options: ClaimOptions): Claim {
-  const { folder, clock, onLost } = options;
-  let lost: DiskError | undefined;
-  const look = (): void => {
-    if (lost !== undefined || isOwn(claim, sign.name)) return;
-    lost = takenOverError(folder);
-    onLost?.(lost);
+function monitorClaim(claimPath: string, marker: Sign, options: ClaimOptions): Claim {
+  const { folder: dir, clock, onLost } = options;
+  let lostError: DiskError | undefined;
+  const checkClaim = (): void => {
+    if (lostError !== undefined || isHeldBy(claimPath, marker.name)) return;
+    lostError = takenOverError(dir);
+    onLost?.(lostError);
   };
-  const timer = sign.beats ? clock.every(beatMs, look, { background: true }) : undefined;
+  const timer = marker.beats ? clock.every(beatMs, checkClaim, { background: true }) : undefined;
   return {
     confirm() {
-      if (sign.beats) look();
-      if (lost !== undefined) throw lost;
+      if (marker.beats) checkClaim();
+      if (lostError !== undefined) throw lostError;
     },
     release() {
       timer?.cancel();
-      if (isOwn(claim, sign.name)) rmSync(claim, { force: true });
-      sign.end();
+      if (isHeldBy(claimPath, marker.name)) rmSync(claimPath, { force: true });
+      marker.end();
     },
   };
 }
 
-function isOwn(claim: string, own: string): boolean {
+function isHeldBy(claimPath: string, markerName: string): boolean {
   try {
-    return holderOf(claim) === own;
+    return readHolder(claimPath) === markerName;
   } catch {
     // A read error does not mean that another process holds the claim.
     return true;
@@ -89,32 +89,36 @@ function isOwn(claim: string, own: string): boolean {
  * marker needs. Rejects with E_DATA_DIR_LOCKED if the holder is alive.
  */
 export async function removeDeadSign(prefix: string, options: ClaimOptions): Promise<void> {
-  const holder = holderOf(join(options.folder, `${prefix}.holder`));
+  const holder = readHolder(join(options.folder, `${prefix}.holder`));
   if (holder === undefined) return;
-  await refuseLiving(holder, options);
+  await throwIfAlive(holder, options);
   rmSync(join(options.folder, holder), { force: true });
 }
 
-async function refuseLiving(holder: string, options: ClaimOptions): Promise<void> {
+async function throwIfAlive(holder: string, options: ClaimOptions): Promise<void> {
   if (await showsLife(holder, options)) {
     throw inUseError(options.folder, nameOfProcess(holder), pidOf(holder));
   }
 }
 
-async function take(claim: string, own: string, options: ClaimOptions): Promise<void> {
-  while (!put(claim, own)) {
-    const holder = holderOf(claim);
+async function acquire(
+  claimPath: string,
+  markerName: string,
+  options: ClaimOptions,
+): Promise<void> {
+  while (!tryCreateClaim(claimPath, markerName)) {
+    const holder = readHolder(claimPath);
     if (holder === undefined) continue;
-    await refuseLiving(holder, options);
-    const succession = join(options.folder, `${holder}.next`);
-    await take(succession, own, options);
+    await throwIfAlive(holder, options);
+    const takeoverPath = join(options.folder, `${holder}.next`);
+    await acquire(takeoverPath, markerName, options);
     try {
       // Another process may have taken over the claim first.
-      if (holderOf(claim) !== holder) continue;
+      if (readHolder(claimPath) !== holder) continue;
       rmSync(join(options.folder, holder), { force: true });
-      rmSync(claim, { force: true });
+      rmSync(claimPath, { force: true });
     } finally {
-      rmSync(succession, { force: true });
+      rmSync(takeoverPath, { force: true });
     }
   }
 }
@@ -123,9 +127,9 @@ async function take(claim: string, own: string, options: ClaimOptions): Promise<
  * Returns false if the claim already exists. A symlink is used because it is created atomically
  * with its content and needs no data blocks.
  */
-function put(claim: string, own: string): boolean {
+function tryCreateClaim(claimPath: string, markerName: string): boolean {
   try {
-    symlinkSync(own, claim);
+    symlinkSync(markerName, claimPath);
     return true;
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') return false;
@@ -133,7 +137,7 @@ function put(claim: string, own: string): boolean {
   }
   // Fall back to a regular file if the file system has no symlinks.
   try {
-    writeFileSync(claim, own, { mode: 0o600, flag: 'wx' });
+    writeFileSync(claimPath, markerName, { mode: 0o600, flag: 'wx' });
     return true;
   } catch (error) {
     if (systemErrorCode(error) === 'EEXIST') return false;
@@ -142,13 +146,13 @@ function put(claim: string, own: string): boolean {
 }
 
 /** Returns the name of the holder's liveness marker, or undefined if there is no claim. */
-function holderOf(claim: string): string | undefined {
+function readHolder(claimPath: string): string | undefined {
   try {
-    return basename(readlinkSync(claim));
+    return basename(readlinkSync(claimPath));
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return undefined;
     if (systemErrorCode(error) !== 'EINVAL') throw error;
   }
   // The claim is a regular file, which a crash may have left empty.
-  return basename(readFileSync(claim, 'utf8')) || `${basename(claim)}.unknown`;
+  return basename(readFileSync(claimPath, 'utf8')) || `${basename(claimPath)}.unknown`;
 }

@@ -53,13 +53,13 @@ const defaultSegmentBytes = 8 * 1024 * 1024;
 const firstSegmentBytesMax = 256 * 1024;
 const defaultReserveBytes = 4 * 1024 * 1024;
 export const spaceLookMs = 1_000;
-const keptBehind = { entriesMax: keptEntries, bytesMax: keptBytesMax };
+const retentionLimits = { entriesMax: keptEntries, bytesMax: keptBytesMax };
 
 /**
  * Older versions that cannot read this log format list the files that they do not recognize before
  * they reject the directory. This file's name tells the user which version to run.
  */
-const needsName = `needs-corral-${firstWithV3}`;
+const versionMarkerName = `needs-corral-${firstWithV3}`;
 
 /** Classifies a data directory by its subdirectories. A missing directory counts as empty. */
 export function inspectDataDir(dataDir: string): {
@@ -73,19 +73,20 @@ export function inspectDataDir(dataDir: string): {
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw accessError('access', dataDir, error);
   }
-  const member = names.includes('member');
-  const proxy = names.includes('proxy');
-  const known = [
+  const hasMember = names.includes('member');
+  const hasProxy = names.includes('proxy');
+  const knownNames = [
     'member',
     'proxy',
     'fixtures',
     'member.tmp',
     'discovery.json',
     'taken-over.json',
-    needsName,
+    versionMarkerName,
   ];
-  const foreign = names.filter((name) => !known.includes(name) && !name.startsWith(lockName));
-  const content = member && proxy ? 'both' : member ? 'member' : proxy ? 'proxy' : 'empty';
+  const foreign = names.filter((name) => !knownNames.includes(name) && !name.startsWith(lockName));
+  const content =
+    hasMember && hasProxy ? 'both' : hasMember ? 'member' : hasProxy ? 'proxy' : 'empty';
   return { content, foreign };
 }
 
@@ -99,10 +100,10 @@ export function lockDataDir(options: DataDirOptions): { release(): void } {
   }
   const { mode } = statSync(dataDir);
   if ((mode & 0o077) !== 0) {
-    const found = (mode & 0o777).toString(8);
+    const octalMode = (mode & 0o777).toString(8);
     logger.warn('the data directory is accessible to other users; mode 0700 is recommended', {
       dataDir,
-      mode: found,
+      mode: octalMode,
     });
   }
   try {
@@ -136,19 +137,25 @@ export type NewMember = {
 
 async function buildMember(options: DataDirOptions, member: NewMember): Promise<void> {
   const { dataDir, fs = realDiskFs, segmentBytes = defaultSegmentBytes } = options;
-  const building = join(dataDir, 'member.tmp');
-  await fs.remove(building);
-  await fs.makeDirectory(join(building, 'snap'));
+  const tempDir = join(dataDir, 'member.tmp');
+  await fs.remove(tempDir);
+  await fs.makeDirectory(join(tempDir, 'snap'));
   let format = levelOfEntries(member.entries);
-  const walFolder = options.walDir ?? join(building, 'wal');
-  await fs.makeDirectory(walFolder);
-  if (options.walDir !== undefined) await refuseOtherLog(fs, options.walDir, member);
+  const walDir = options.walDir ?? join(tempDir, 'wal');
+  await fs.makeDirectory(walDir);
+  if (options.walDir !== undefined) await rejectForeignLog(fs, options.walDir, member);
   const { identity, hardState, snapshot, entries } = member;
   const installed = snapshot?.meta;
   if (snapshot !== undefined) {
     const { meta, chunks } = snapshot;
-    const folder = join(building, 'snap');
-    const writer = await createSnapshotFile({ fs, folder, identity, meta, token: 'first' });
+    const snapDir = join(tempDir, 'snap');
+    const writer = await createSnapshotFile({
+      fs,
+      folder: snapDir,
+      identity,
+      meta,
+      token: 'first',
+    });
     for (const chunk of chunks) {
       format = Math.max(format, levelOfSnapshot(meta, hasSections(chunk)));
       await writer.write(chunk);
@@ -156,30 +163,33 @@ async function buildMember(options: DataDirOptions, member: NewMember): Promise<
     await writer.finish();
   }
   const firstIndex = (installed?.index ?? 0) + 1;
-  if (format > entryLevel.v2) await nameNeeds(fs, dataDir);
-  const head = { format, identity, number: 0, firstIndex, previousCrc: 0, firstSequence: 0 };
+  if (format > entryLevel.v2) await writeVersionMarker(fs, dataDir);
+  const header = { format, identity, number: 0, firstIndex, previousCrc: 0, firstSequence: 0 };
   const runs = entries.length === 0 ? [] : [entries];
-  const preparedBytes = Math.min(segmentBytes, firstSegmentBytesMax);
-  const batch = encodeBatch({ hardState, installed, runs, segmentBytes: preparedBytes });
+  const preallocatedBytes = Math.min(segmentBytes, firstSegmentBytesMax);
+  const batch = encodeBatch({ hardState, installed, runs, segmentBytes: preallocatedBytes });
   const { bytes } = encodeRecord(recordType.batch, 0, 0, batch);
-  const temporary = join(walFolder, 'first.tmp');
-  await fs.remove(temporary);
-  const file = await fs.open(temporary, 'create');
-  const begin = Buffer.concat([encodeSegmentHead(head), bytes]);
-  const firstBytes = Math.max(begin.length, preparedBytes);
-  await file.writeAt(Buffer.concat([begin, Buffer.alloc(firstBytes - begin.length)]), 0);
+  const tempPath = join(walDir, 'first.tmp');
+  await fs.remove(tempPath);
+  const file = await fs.open(tempPath, 'create');
+  const initialBytes = Buffer.concat([encodeSegmentHead(header), bytes]);
+  const fileSize = Math.max(initialBytes.length, preallocatedBytes);
+  await file.writeAt(
+    Buffer.concat([initialBytes, Buffer.alloc(fileSize - initialBytes.length)]),
+    0,
+  );
   await file.sync();
   await file.close();
-  await fs.rename(temporary, join(walFolder, segmentName(0, firstIndex)));
-  await fs.syncDirectory(walFolder);
-  await fs.syncDirectory(building);
-  await fs.rename(building, join(dataDir, 'member'));
+  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));
+  await fs.syncDirectory(walDir);
+  await fs.syncDirectory(tempDir);
+  await fs.rename(tempDir, join(dataDir, 'member'));
   await fs.syncDirectory(dataDir);
   await fs.syncDirectory(dirname(dataDir));
 }
 
-async function nameNeeds(fs: DiskFs, dataDir: string): Promise<void> {
-  const path = join(dataDir, needsName);
+async function writeVersionMarker(fs: DiskFs, dataDir: string): Promise<void> {
+  const path = join(dataDir, versionMarkerName);
   if (await fs.exists(path)) return;
   await (await fs.open(path, 'create')).close();
   await fs.syncDirectory(dataDir);
@@ -189,24 +199,28 @@ async function nameNeeds(fs: DiskFs, dataDir: string): Promise<void> {
  * A separate WAL directory (--wal-dir) may contain leftovers from an interrupted creation of this
  * same member, which are removed. Any other log is left intact and rejected with E_WAL_FOREIGN.
  */
-async function refuseOtherLog(fs: DiskFs, folder: string, member: NewMember): Promise<void> {
-  const segments = (await fs.list(folder)).filter((name) => parseSegmentName(name) !== undefined);
+async function rejectForeignLog(fs: DiskFs, walDir: string, member: NewMember): Promise<void> {
+  const segments = (await fs.list(walDir)).filter((name) => parseSegmentName(name) !== undefined);
   if (segments.length === 0) return;
-  const { identity, entries, tail, torn } = await replayLog(fs, folder);
-  const own =
+  const { identity, entries, tail, torn } = await replayLog(fs, walDir);
+  const isSameMember =
     identity.clusterId === member.identity.clusterId &&
     identity.memberId === member.identity.memberId;
-  const untouched = tail.sequence === 1 && torn === undefined;
-  if (!own || !untouched || entries.lastIndex - entries.baseIndex !== member.entries.length) {
+  const isUnused = tail.sequence === 1 && torn === undefined;
+  if (
+    !isSameMember ||
+    !isUnused ||
+    entries.lastIndex - entries.baseIndex !== member.entries.length
+  ) {
     throw new DiskError(
       'E_WAL_FOREIGN',
-      `the log directory ${folder} contains the log of member ${identity.memberId} of ` +
+      `the log directory ${walDir} contains the log of member ${identity.memberId} of ` +
         `cluster ${identity.clusterId}, but the data directory contains no member. Restore ` +
         'the data directory that belongs to this log, or specify an empty log directory',
-      { details: { folder } },
+      { details: { folder: walDir } },
     );
   }
-  for (const name of segments) await fs.remove(join(folder, name));
+  for (const name of segments) await fs.remove(join(walDir, name));
 }
 
 /**
@@ -219,7 +233,7 @@ export async function openMember(
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
   const { dataDir, clock, logger, fs = realDiskFs, reserveBytes = defaultReserveBytes } = options;
   const reserve = new Reserve(fs, join(dataDir, 'member'), reserveBytes);
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     try {
       return await openFiles({ ...options, reserveBytes }, reserve, release);
     } catch (error) {
@@ -228,7 +242,7 @@ export async function openMember(
     }
     // Startup also writes to disk, so free the reserved space and retry.
     if (await reserve.release()) continue;
-    if (!isTold)
+    if (!hasWarned)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
@@ -241,26 +255,30 @@ async function openFiles(
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
   const { dataDir, clock, logger, reserveBytes, fs = realDiskFs } = options;
   const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
-  const memberFolder = join(dataDir, 'member');
-  const folder = options.walDir ?? join(memberFolder, 'wal');
-  const snapFolder = join(memberFolder, 'snap');
-  const { replay, snapshot, entries } = await readFiles(fs, { folder, snapFolder }, logger);
+  const memberDir = join(dataDir, 'member');
+  const walDir = options.walDir ?? join(memberDir, 'wal');
+  const snapDir = join(memberDir, 'snap');
+  const { replay, snapshot, entries } = await readFiles(
+    fs,
+    { folder: walDir, snapFolder: snapDir },
+    logger,
+  );
   const { identity, tail, hardState, markers, segments } = replay;
-  const base = snapshot?.meta.index ?? 0;
+  const snapshotIndex = snapshot?.meta.index ?? 0;
   // The previous process may have been killed before it synced these directories, and a file
   // without a durable directory entry can be lost.
-  const named = [folder, dirname(folder), memberFolder, dataDir, dirname(dataDir)];
-  for (const one of new Set(named)) await fs.syncDirectory(one);
+  const dirsToSync = [walDir, dirname(walDir), memberDir, dataDir, dirname(dataDir)];
+  for (const dir of new Set(dirsToSync)) await fs.syncDirectory(dir);
   // Open the segment last. A startup that runs out of space is retried, and would open it a second
   // time.
-  const lastSegment = await openLastSegment(fs, folder, replay);
+  const lastSegment = await openLastSegment(fs, walDir, replay);
   let storage: FileStorage | undefined = undefined;
   const wal = new Wal({
     fs,
-    folder,
+    folder: walDir,
     identity,
     format: replay.format,
-    beforeNewer: () => nameNeeds(fs, dataDir),
+    beforeNewer: () => writeVersionMarker(fs, dataDir),
     clock,
     segmentBytes,
     ...lastSegment,
@@ -279,7 +297,7 @@ async function openFiles(
   storage = new FileStorage({
     fs,
     wal,
-    snapFolder,
+    snapFolder: snapDir,
     identity,
     clock,
     logger,
@@ -292,7 +310,7 @@ async function openFiles(
   });
   const recovered: RecoveredState = {
     identity,
-    hardState: { ...hardState, commit: Math.max(hardState.commit, base) },
+    hardState: { ...hardState, commit: Math.max(hardState.commit, snapshotIndex) },
     snapshot,
     entries,
   };
@@ -302,24 +320,24 @@ async function openFiles(
 /** Reads the log and the snapshot that it continues from, and cleans up any partial writes left by a crash. */
 async function readFiles(
   fs: DiskFs,
-  { folder, snapFolder }: { readonly folder: string; readonly snapFolder: string },
+  { folder: walDir, snapFolder: snapDir }: { readonly folder: string; readonly snapFolder: string },
   logger: Logger,
 ): Promise<Pick<RecoveredState, 'snapshot' | 'entries'> & { readonly replay: Replay }> {
-  const newestIndex = await newestNamed(fs, snapFolder);
-  let replay = await replayLog(fs, folder, newestIndex);
+  const newestIndex = await newestSnapshotIndex(fs, snapDir);
+  let replay = await replayLog(fs, walDir, newestIndex);
   if (replay.torn !== undefined) await clearTornTail(fs, replay.torn, logger);
-  await removeUnfinished(fs, snapFolder);
-  let snapshot = await newestSnapshot(fs, snapFolder, replay, logger);
+  await removeTempFiles(fs, snapDir);
+  let snapshot = await newestSnapshot(fs, snapDir, replay, logger);
   if ((snapshot?.meta.index ?? 0) < newestIndex) {
     // The newest snapshot is unusable, and an older one needs more of the log.
-    replay = await replayLog(fs, folder);
-    snapshot = await newestSnapshot(fs, snapFolder, replay, logger);
+    replay = await replayLog(fs, walDir);
+    snapshot = await newestSnapshot(fs, snapDir, replay, logger);
   }
   if (snapshot === undefined && replay.entries.baseIndex > 0)
-    throw snapshotMissing(folder, snapFolder, replay);
+    throw snapshotMissingError(walDir, snapDir, replay);
   // The segments hold more entries than the member needs. Keep only those that it would have
   // retained in memory.
-  const entries = replay.entries.after(snapshot?.meta.index ?? 0, keptBehind);
+  const entries = replay.entries.after(snapshot?.meta.index ?? 0, retentionLimits);
   return { replay, snapshot, entries };
 }
 
@@ -331,10 +349,10 @@ async function readFiles(
  */
 async function openLastSegment(
   fs: DiskFs,
-  folder: string,
+  walDir: string,
   replay: Replay,
 ): Promise<Pick<WalOptions, 'file' | 'fileBytes'>> {
-  const file = await fs.open(join(folder, replay.segments.at(-1)?.name ?? ''), 'durable');
+  const file = await fs.open(join(walDir, replay.segments.at(-1)?.name ?? ''), 'durable');
   const { lastRecordOffset, offset } = replay.tail;
   try {
     await file.writeAt(
@@ -351,19 +369,19 @@ async function openLastSegment(
 }
 
 /** Removes the temporary files of snapshots that were being written or received during a crash. */
-async function removeUnfinished(fs: DiskFs, folder: string): Promise<void> {
-  for (const name of await fs.list(folder)) {
-    if (name.endsWith('.tmp')) await fs.remove(join(folder, name));
+async function removeTempFiles(fs: DiskFs, dir: string): Promise<void> {
+  for (const name of await fs.list(dir)) {
+    if (name.endsWith('.tmp')) await fs.remove(join(dir, name));
   }
 }
 
-function snapshotMissing(folder: string, snapFolder: string, replay: Replay): DiskError {
+function snapshotMissingError(walDir: string, snapDir: string, replay: Replay): DiskError {
   return new DiskError(
     'E_SNAPSHOT_MISSING',
-    `the log in ${folder} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
-      `snapshot in ${snapFolder} covers the earlier entries. This member cannot start: ` +
+    `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and no valid ` +
+      `snapshot in ${snapDir} covers the earlier entries. This member cannot start: ` +
       `remove it ${beginAnew}`,
-    { details: { folder, snapFolder, baseIndex: replay.entries.baseIndex } },
+    { details: { folder: walDir, snapFolder: snapDir, baseIndex: replay.entries.baseIndex } },
   );
 }
 
@@ -391,30 +409,30 @@ async function clearTornTail(
 }
 
 /** Returns the highest index among the snapshot file names, without verifying the files. */
-async function newestNamed(fs: DiskFs, folder: string): Promise<number> {
-  const indexes = (await fs.list(folder)).map((name) => parseSnapshotName(name)?.index ?? 0);
+async function newestSnapshotIndex(fs: DiskFs, dir: string): Promise<number> {
+  const indexes = (await fs.list(dir)).map((name) => parseSnapshotName(name)?.index ?? 0);
   return Math.max(0, ...indexes);
 }
 
 /** Loads the newest snapshot that is recorded in the WAL, is intact, and is followed by the log without a gap. */
 export async function newestSnapshot(
   fs: ReadingFs,
-  folder: string,
+  dir: string,
   replay: Replay,
   logger: Logger,
 ): Promise<RecoveredState['snapshot']> {
   const { baseIndex } = replay.entries;
-  const usable = replay.markers.filter(({ index }) => index >= baseIndex);
-  const marked = new Set(usable.map(snapshotName));
+  const usableMarkers = replay.markers.filter(({ index }) => index >= baseIndex);
+  const markedNames = new Set(usableMarkers.map(snapshotName));
   // Snapshot file names sort by term and index.
-  const found = (await fs.list(folder))
-    .filter((name) => marked.has(name))
+  const candidates = (await fs.list(dir))
+    .filter((name) => markedNames.has(name))
     .sort()
     .reverse();
-  for (const name of found) {
-    const path = join(folder, name);
+  for (const name of candidates) {
+    const path = join(dir, name);
     try {
-      const snapshot = await readWhole(fs, path, replay.identity);
+      const snapshot = await verifySnapshot(fs, path, replay.identity);
       if (snapshot !== undefined) return snapshot;
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'E_WAL_FOREIGN') throw error;
@@ -429,21 +447,21 @@ export async function newestSnapshot(
 }
 
 /** Verifies an entire snapshot file, and returns a snapshot that reads its chunks lazily. */
-async function readWhole(
+async function verifySnapshot(
   fs: ReadingFs,
   path: string,
   identity: Identity,
 ): Promise<RecoveredState['snapshot']> {
   let meta: SnapshotMeta | undefined;
-  const places: { readonly length: number; readonly position: number }[] = [];
+  const chunkRanges: { readonly length: number; readonly position: number }[] = [];
   let bytes = 0;
-  for await (const part of readSnapshotFile(fs, path, identity)) {
-    if ('meta' in part) {
-      meta = part.meta;
+  for await (const item of readSnapshotFile(fs, path, identity)) {
+    if ('meta' in item) {
+      meta = item.meta;
       continue;
     }
-    const { length } = part.chunk;
-    places.push({ length, position: part.position });
+    const { length } = item.chunk;
+    chunkRanges.push({ length, position: item.position });
     bytes += length;
   }
   if (meta === undefined) return undefined;
@@ -451,7 +469,7 @@ async function readWhole(
     // Chunks are read again when the state is restored, so that a large snapshot is never in memory
     // twice.
     *[Symbol.iterator]() {
-      for (const { length, position } of places) yield fs.readNow(path, length, position);
+      for (const { length, position } of chunkRanges) yield fs.readNow(path, length, position);
     },
   };
   return { meta, chunks, bytes };

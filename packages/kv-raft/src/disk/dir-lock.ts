@@ -18,40 +18,40 @@ type Holder = {
 };
 
 /** Acquires the lock, or throws DiskError (E_DATA_DIR_LOCKED) naming the holder. */
-export function lockDirectory(folder: string, pid: number): { release(): void } {
-  const path = join(folder, lockName);
-  const own = join(folder, `${lockName}.${pid}`);
-  const guard = join(folder, `${lockName}.takeover`);
+export function lockDirectory(dir: string, pid: number): { release(): void } {
+  const path = join(dir, lockName);
+  const tempPath = join(dir, `${lockName}.${pid}`);
+  const guardPath = join(dir, `${lockName}.takeover`);
   const self = describeProcess(pid);
-  rmSync(own, { force: true });
+  rmSync(tempPath, { force: true });
   try {
-    writeFileSync(own, JSON.stringify(self), { mode: 0o600, flag: 'wx' });
-    if (tryLink(own, path)) return releaser(path, self);
-    if (!tryLink(own, guard)) {
-      refuseLiving(folder, guard);
-      rmSync(guard, { force: true });
-      if (!tryLink(own, guard)) throw locked(folder, readHolder(guard));
+    writeFileSync(tempPath, JSON.stringify(self), { mode: 0o600, flag: 'wx' });
+    if (tryLink(tempPath, path)) return lockHandle(path, self);
+    if (!tryLink(tempPath, guardPath)) {
+      throwIfHeld(dir, guardPath);
+      rmSync(guardPath, { force: true });
+      if (!tryLink(tempPath, guardPath)) throw lockedError(dir, readHolder(guardPath));
     }
     try {
-      refuseLiving(folder, path);
+      throwIfHeld(dir, path);
       rmSync(path, { force: true });
-      if (!tryLink(own, path)) throw locked(folder, readHolder(path));
+      if (!tryLink(tempPath, path)) throw lockedError(dir, readHolder(path));
     } finally {
-      rmSync(guard, { force: true });
+      rmSync(guardPath, { force: true });
     }
-    return releaser(path, self);
+    return lockHandle(path, self);
   } catch (error) {
     if (!lacksSpace(error)) throw error;
     // A member must be able to start on a full disk. It then runs without a lock file, but still
     // respects a live holder.
-    refuseLiving(folder, path);
-    return releaser(path, self);
+    throwIfHeld(dir, path);
+    return lockHandle(path, self);
   } finally {
-    rmSync(own, { force: true });
+    rmSync(tempPath, { force: true });
   }
 }
 
-function releaser(path: string, self: Holder): { release(): void } {
+function lockHandle(path: string, self: Holder): { release(): void } {
   return {
     release() {
       // Compare all fields, because a process in another container may have the same PID.
@@ -82,9 +82,9 @@ function linkOrCopy(from: string, to: string): void {
   }
 }
 
-function refuseLiving(folder: string, path: string): void {
+function throwIfHeld(dir: string, path: string): void {
   const holder = readHolder(path);
-  if (holder !== undefined && isAlive(holder)) throw locked(folder, holder);
+  if (holder !== undefined && isAlive(holder)) throw lockedError(dir, holder);
 }
 
 function readHolder(path: string): Holder | undefined {
@@ -96,18 +96,18 @@ function readHolder(path: string): Holder | undefined {
 }
 
 function describeProcess(pid: number): Holder {
-  return { pid, startTime: startTimeOf(pid), bootId: bootId() };
+  return { pid, startTime: readStartTime(pid), bootId: readBootId() };
 }
 
 /** Whether the holder is still running. The start time and boot ID guard against PID reuse. */
 function isAlive(holder: Holder): boolean {
-  if (holder.bootId !== bootId()) return false;
-  const startTime = startTimeOf(holder.pid);
+  if (holder.bootId !== readBootId()) return false;
+  const startTime = readStartTime(holder.pid);
   return startTime !== undefined && startTime === holder.startTime;
 }
 
 /** Returns field 22 of /proc/PID/stat, or undefined if the process does not exist or is a zombie. */
-function startTimeOf(pid: number): string | undefined {
+function readStartTime(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -117,7 +117,7 @@ function startTimeOf(pid: number): string | undefined {
   }
 }
 
-function bootId(): string {
+function readBootId(): string {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   } catch {
@@ -125,7 +125,7 @@ function bootId(): string {
   }
 }
 
-function locked(folder: string, holder: Holder | undefined): DiskError {
-  const who = holder === undefined ? 'another process' : `process ${holder.pid}`;
-  return inUseError(folder, who, holder?.pid);
+function lockedError(dir: string, holder: Holder | undefined): DiskError {
+  const holderName = holder === undefined ? 'another process' : `process ${holder.pid}`;
+  return inUseError(dir, holderName, holder?.pid);
 }

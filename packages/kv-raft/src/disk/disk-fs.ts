@@ -27,7 +27,7 @@ export type FileContent = { readonly bytes: Buffer; readonly used: number };
 
 /** The operations needed to read a member's files. */
 export interface ReadingFs {
-  open(path: string, how: 'existing'): Promise<Pick<DiskFile, 'readAt' | 'close'>>;
+  open(path: string, mode: 'existing'): Promise<Pick<DiskFile, 'readAt' | 'close'>>;
   readFile(path: string): Promise<FileContent>;
   /** Reads a byte range of a file synchronously. */
   readNow(path: string, length: number, position: number): Buffer;
@@ -38,7 +38,7 @@ export interface ReadingFs {
 
 export interface DiskFs extends ReadingFs {
   /** Opens for reading and writing. */
-  open(path: string, how: Opening): Promise<DiskFile>;
+  open(path: string, mode: Opening): Promise<DiskFile>;
   remove(path: string): Promise<void>;
   makeDirectory(path: string): Promise<void>;
   copy(from: string, to: string): Promise<void>;
@@ -51,16 +51,16 @@ export interface DiskFs extends ReadingFs {
  * With O_DSYNC, a save is one thread pool task instead of two (write and sync). Each task costs two
  * wakeups, which is a large share of a small save on a fast disk.
  */
-const flagsOf = {
+const openFlags = {
   create: 'wx+',
   existing: 'r+',
   durable: constants.O_RDWR | constants.O_DSYNC,
 } as const;
-const pieceBytes = 256 * 1024;
+const scanChunkBytes = 256 * 1024;
 
 export const realDiskFs: DiskFs = {
-  async open(path, how) {
-    const handle = await fs.open(path, flagsOf[how], 0o600);
+  async open(path, mode) {
+    const handle = await fs.open(path, openFlags[mode], 0o600);
     return {
       writeAt: (bytes, position) => writeAll(handle.fd, bytes, position),
       async readAt(length, position) {
@@ -77,16 +77,16 @@ export const realDiskFs: DiskFs = {
     const handle = await fs.open(path);
     try {
       const { size } = await handle.stat();
-      const end = await withoutZeros(handle, size);
+      const end = await findZeroTail(handle, size);
       // The OS only allocates memory for the trailing zeros if they are accessed.
       const bytes = Buffer.alloc(size);
-      let at = 0;
+      let offset = 0;
       // Read the file in one call if possible. Node's `readFile` makes a thread pool round trip
       // every 512 KiB.
-      for (let read = -1; read !== 0 && at < end; at += read) {
-        read = (await handle.read(bytes, at, end - at, at)).bytesRead;
+      for (let bytesRead = -1; bytesRead !== 0 && offset < end; offset += bytesRead) {
+        bytesRead = (await handle.read(bytes, offset, end - offset, offset)).bytesRead;
       }
-      return contentOf(at < end ? bytes.subarray(0, at) : bytes, at);
+      return contentOf(offset < end ? bytes.subarray(0, offset) : bytes, offset);
     } finally {
       await handle.close();
     }
@@ -124,12 +124,12 @@ export const realDiskFs: DiskFs = {
 
 /** The caller guarantees that `bytes` contains only zeros after `end`. */
 export function contentOf(bytes: Buffer, end = bytes.length): FileContent {
-  return { bytes, used: lastNonZero(bytes.subarray(0, end)) };
+  return { bytes, used: lengthWithoutTrailingZeros(bytes.subarray(0, end)) };
 }
 
 const zeros = Buffer.alloc(4096);
 
-function lastNonZero(bytes: Buffer): number {
+function lengthWithoutTrailingZeros(bytes: Buffer): number {
   let end = bytes.length;
   while (end >= zeros.length && zeros.equals(bytes.subarray(end - zeros.length, end))) {
     end -= zeros.length;
@@ -139,14 +139,15 @@ function lastNonZero(bytes: Buffer): number {
 }
 
 /** Returns an offset after which the file contains only zeros. */
-async function withoutZeros(handle: FileHandle, size: number): Promise<number> {
-  const piece = Buffer.allocUnsafeSlow(Math.min(size, pieceBytes));
+async function findZeroTail(handle: FileHandle, size: number): Promise<number> {
+  const chunk = Buffer.allocUnsafeSlow(Math.min(size, scanChunkBytes));
   let end = size;
   while (end > 0) {
-    const begin = Math.max(0, end - piece.length);
-    const { bytesRead } = await handle.read(piece, 0, end - begin, begin);
-    if (bytesRead < end - begin || lastNonZero(piece.subarray(0, bytesRead)) > 0) break;
-    end = begin;
+    const start = Math.max(0, end - chunk.length);
+    const { bytesRead } = await handle.read(chunk, 0, end - start, start);
+    if (bytesRead < end - start || lengthWithoutTrailingZeros(chunk.subarray(0, bytesRead)) > 0)
+      break;
+    end = start;
   }
   return end;
 }

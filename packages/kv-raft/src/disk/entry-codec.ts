@@ -12,27 +12,27 @@ import { CodedError } from '@corral/kit';
 /** The bytes are not a valid block of entries. */
 export class EntryCodecError extends CodedError<'E_ENTRY_BLOCK'> {}
 
-const blockHeadBytes = 12;
-const entryHeadBytes = 13;
+const blockHeaderBytes = 12;
+const entryHeaderBytes = 13;
 const entryKinds = ['empty', 'command', 'membership'] as const;
 const changeKinds = ['add', 'remove', 'update', 'addLearner'] as const;
-const noBytes = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
-type Cached = {
+type CachedBlock = {
   readonly count: number;
   readonly last: Entry | undefined;
   readonly block: Buffer;
 };
 /** Blocks whose entries are views into the block, keyed by their first entry. */
-const received = new WeakMap<Entry, Cached>();
+const receivedBlocks = new WeakMap<Entry, CachedBlock>();
 /**
  * A locally encoded block duplicates the data of its entries, so only the two newest generations
  * are cached for the disk and the peers to reuse.
  */
-let made = new WeakMap<Entry, Cached>();
-let madeBefore = made;
-let madeBytes = 0;
-const madeBytesMax = 4 * 1024 * 1024;
+let encodedBlocks = new WeakMap<Entry, CachedBlock>();
+let previousEncodedBlocks = encodedBlocks;
+let encodedBytes = 0;
+const encodedBytesMax = 4 * 1024 * 1024;
 
 /** Encodes `entries` (contiguous, at least one) as a block. The result is cached for the next caller. */
 export function encodeEntries(entries: readonly Entry[]): Buffer {
@@ -41,18 +41,18 @@ export function encodeEntries(entries: readonly Entry[]): Buffer {
   if (first === undefined) {
     throw new EntryCodecError('E_ENTRY_BLOCK', 'a block holds at least one entry');
   }
-  for (const blocks of [made, madeBefore, received]) {
-    const known = blocks.get(first);
-    if (known?.count === entries.length && known.last === last) return known.block;
+  for (const cache of [encodedBlocks, previousEncodedBlocks, receivedBlocks]) {
+    const cached = cache.get(first);
+    if (cached?.count === entries.length && cached.last === last) return cached.block;
   }
   const block = encodeBlock(entries, first.index);
-  if (madeBytes > madeBytesMax) {
-    madeBefore = made;
-    made = new WeakMap();
-    madeBytes = 0;
+  if (encodedBytes > encodedBytesMax) {
+    previousEncodedBlocks = encodedBlocks;
+    encodedBlocks = new WeakMap();
+    encodedBytes = 0;
   }
-  made.set(first, { count: entries.length, last, block });
-  madeBytes += block.length;
+  encodedBlocks.set(first, { count: entries.length, last, block });
+  encodedBytes += block.length;
   return block;
 }
 
@@ -60,45 +60,46 @@ export function encodeEntries(entries: readonly Entry[]): Buffer {
 export function rememberBlock(entries: readonly Entry[], block: Buffer): void {
   const first = entries[0];
   if (first === undefined) return;
-  received.set(first, { count: entries.length, last: entries.at(-1), block });
+  receivedBlocks.set(first, { count: entries.length, last: entries.at(-1), block });
 }
 
 /** Decodes a block. The entries' data are views into `block`, so the caller must not reuse it. */
 export function decodeEntries(block: Buffer): Entry[] {
   const entries: Entry[] = [];
-  walk(block, (index, term, kind, begin, end) => {
-    entries.push(makeEntry(index, term, kind, block.subarray(begin, end)));
+  forEachEntry(block, (index, term, kind, start, end) => {
+    entries.push(makeEntry(index, term, kind, block.subarray(start, end)));
   });
   return entries;
 }
 
 /** Returns the range of log indexes in a block. Validates the block without creating entries. */
 export function placeOf(block: Buffer): { readonly firstIndex: number; readonly count: number } {
-  return walk(block, (_index, _term, kind, begin, end) => {
-    if (kind === 'membership') decodeChange(block.subarray(begin, end));
+  return forEachEntry(block, (_index, _term, kind, start, end) => {
+    if (kind === 'membership') decodeChange(block.subarray(start, end));
   });
 }
 
 /** Calls `visit` for each entry, with the start and end offsets of its data in the block. */
-function walk(
+function forEachEntry(
   block: Buffer,
-  visit: (index: number, term: number, kind: Entry['kind'], begin: number, end: number) => void,
+  visit: (index: number, term: number, kind: Entry['kind'], start: number, end: number) => void,
 ): { readonly firstIndex: number; readonly count: number } {
-  if (block.length < blockHeadBytes) throw malformed(block, 'shorter than its header');
+  if (block.length < blockHeaderBytes) throw malformedError(block, 'shorter than its header');
   const count = block.readUInt32BE(0);
   const firstIndex = readUint64(block, 4);
-  let offset = blockHeadBytes;
+  let offset = blockHeaderBytes;
   for (let i = 0; i < count; i += 1) {
-    if (offset + entryHeadBytes > block.length) throw malformed(block, 'an entry is truncated');
+    if (offset + entryHeaderBytes > block.length)
+      throw malformedError(block, 'an entry is truncated');
     const kind = entryKinds[block.readUInt8(offset)];
     const term = readUint64(block, offset + 1);
-    const begin = offset + entryHeadBytes;
-    const end = begin + block.readUInt32BE(offset + 9);
-    if (kind === undefined) throw malformed(block, 'an entry has an unknown kind');
-    visit(firstIndex + i, term, kind, begin, end);
+    const start = offset + entryHeaderBytes;
+    const end = start + block.readUInt32BE(offset + 9);
+    if (kind === undefined) throw malformedError(block, 'an entry has an unknown kind');
+    visit(firstIndex + i, term, kind, start, end);
     offset = end;
   }
-  if (offset !== block.length) throw malformed(block, 'it does not end with its last entry');
+  if (offset !== block.length) throw malformedError(block, 'it does not end with its last entry');
   return { firstIndex, count };
 }
 
@@ -122,8 +123,8 @@ function encodeBlock(entries: readonly Entry[], firstIndex: number): Buffer {
     entry,
     data: entry.change === undefined ? entry.data : encodeChange(entry.change),
   }));
-  const bodyBytes = parts.reduce((sum, { data }) => sum + entryHeadBytes + data.length, 0);
-  const block = Buffer.allocUnsafe(blockHeadBytes + bodyBytes);
+  const bodyBytes = parts.reduce((sum, { data }) => sum + entryHeaderBytes + data.length, 0);
+  const block = Buffer.allocUnsafe(blockHeaderBytes + bodyBytes);
   block.writeUInt32BE(entries.length, 0);
   let offset = writeUint64(block, firstIndex, 4);
   for (const { entry, data } of parts) {
@@ -138,7 +139,7 @@ function encodeBlock(entries: readonly Entry[], firstIndex: number): Buffer {
 
 function makeEntry(index: number, term: number, kind: Entry['kind'], data: Buffer): Entry {
   if (kind !== 'membership') return { index, term, kind, data, change: undefined };
-  return { index, term, kind, data: noBytes, change: decodeChange(data) };
+  return { index, term, kind, data: emptyBytes, change: decodeChange(data) };
 }
 
 function encodeChange(change: MembershipChange): Buffer {
@@ -160,8 +161,8 @@ function decodeChange(data: Buffer): MembershipChange {
   return { kind, node, context: data.subarray(2 + idBytes) };
 }
 
-function malformed(block: Buffer, why: string): EntryCodecError {
-  return new EntryCodecError('E_ENTRY_BLOCK', `not a block of log entries: ${why}`, {
+function malformedError(block: Buffer, reason: string): EntryCodecError {
+  return new EntryCodecError('E_ENTRY_BLOCK', `not a block of log entries: ${reason}`, {
     details: { bytes: block.length },
   });
 }

@@ -16,8 +16,8 @@ export const firstWithV3 = '0.2.0';
 export const startWithV3 = `etcd or etcd2 --enable-v3 of Corral ${firstWithV3} or later`;
 
 /** Returns the level that a member supports, depending on whether it has a v3 state machine. */
-export function levelWith(v3: object | undefined): number {
-  return v3 === undefined ? entryLevel.v2 : entryLevel.learners;
+export function levelWith(v3Machine: object | undefined): number {
+  return v3Machine === undefined ? entryLevel.v2 : entryLevel.learners;
 }
 
 export function levelOfEntries(entries: readonly Entry[]): number {

@@ -26,30 +26,30 @@ export const beginAnew =
   'from the cluster, delete its data directory, and add it again. Copy the directory ' +
   'first: it may contain data that no other member has';
 
-export function accessError(what: string, path: string, error: unknown): DiskError {
+export function accessError(action: string, path: string, error: unknown): DiskError {
   return new DiskError(
     'E_DATA_DIR_ACCESS',
-    `cannot ${what} data directory ${path}: ${errorMessage(error)}`,
+    `cannot ${action} data directory ${path}: ${errorMessage(error)}`,
     { cause: error, details: { path } },
   );
 }
 
-export function inUseError(folder: string, who: string, pid: number | undefined): DiskError {
+export function inUseError(dir: string, holderName: string, pid: number | undefined): DiskError {
   return new DiskError(
     'E_DATA_DIR_LOCKED',
-    `the data directory ${folder} is in use by ${who}. Stop that process first, or use a ` +
+    `the data directory ${dir} is in use by ${holderName}. Stop that process first, or use a ` +
       'different data directory for this member',
-    { details: { folder, pid } },
+    { details: { folder: dir, pid } },
   );
 }
 
-export function takenOverError(folder: string): DiskError {
+export function takenOverError(dir: string): DiskError {
   return new DiskError(
     'E_DATA_DIR_LOCKED',
-    `this process no longer holds the lock on the data directory ${folder}: it was ` +
+    `this process no longer holds the lock on the data directory ${dir}: it was ` +
       'unresponsive for so long that another process took over the directory. Exiting, so ' +
       'that only one process writes there',
-    { details: { folder } },
+    { details: { folder: dir } },
   );
 }
 

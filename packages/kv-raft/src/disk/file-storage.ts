@@ -43,27 +43,27 @@ export type FileStorageOptions = {
 
 /** Always keep two snapshots, so that there is a fallback if the newest one is corrupt. */
 const snapshotsMin = 2;
-const spaceLookMs = 1_000;
+const spacePollIntervalMs = 1_000;
 
 export class FileStorage implements Storage {
   readonly #options: FileStorageOptions;
   readonly #timer: Timer;
-  readonly #listeners: ((state: 'full' | 'ok') => void)[] = [];
+  readonly #spaceListeners: ((state: 'full' | 'ok') => void)[] = [];
   readonly #failureListeners: ((error: unknown) => void)[] = [];
   /** File names of the committed snapshots. Only these can serve as a fallback. */
-  readonly #marked: Set<string>;
+  readonly #committedSnapshots: Set<string>;
   /** The format level needed to read each snapshot that this process wrote, by file name. */
-  readonly #levels = new Map<string, number>();
+  readonly #snapshotLevels = new Map<string, number>();
   #space: 'full' | 'ok' = 'ok';
-  #filling: Promise<unknown> | undefined;
+  #reserveFill: Promise<unknown> | undefined;
   #failure: unknown;
-  #tokens = 0;
+  #snapshotCounter = 0;
 
   constructor(options: FileStorageOptions) {
     this.#options = options;
-    this.#marked = new Set(options.markers.map(snapshotName));
-    const look = (): void => this.#look();
-    this.#timer = options.clock.every(spaceLookMs, look, { background: true });
+    this.#committedSnapshots = new Set(options.markers.map(snapshotName));
+    const pollSpace = (): void => this.#pollSpace();
+    this.#timer = options.clock.every(spacePollIntervalMs, pollSpace, { background: true });
   }
 
   get stats(): StorageStats {
@@ -74,24 +74,24 @@ export class FileStorage implements Storage {
     const { installed } = batch;
     if (installed === undefined) return this.#options.wal.save(batch);
     const name = snapshotName(installed);
-    await this.#options.wal.save(batch, this.#levels.get(name));
-    this.#marked.add(name);
+    await this.#options.wal.save(batch, this.#snapshotLevels.get(name));
+    this.#committedSnapshots.add(name);
   }
 
   async createSnapshot(meta: SnapshotMeta): Promise<SnapshotWriter> {
-    const { fs, snapFolder: folder, identity, clock, metrics } = this.#options;
-    this.#tokens += 1;
+    const { fs, snapFolder: dir, identity, clock, metrics } = this.#options;
+    this.#snapshotCounter += 1;
     const startedAt = clock.now();
-    const token = String(this.#tokens);
+    const token = String(this.#snapshotCounter);
     const timing = { clock, fsyncs: metrics?.snapshotFsyncs };
-    const writer = await createSnapshotFile({ fs, folder, identity, meta, token, timing });
-    let isFirst = true;
+    const writer = await createSnapshotFile({ fs, folder: dir, identity, meta, token, timing });
+    let isFirstChunk = true;
     return {
       ...writer,
       write: (chunk) => {
-        if (isFirst)
-          this.#levels.set(snapshotName(meta), levelOfSnapshot(meta, hasSections(chunk)));
-        isFirst = false;
+        if (isFirstChunk)
+          this.#snapshotLevels.set(snapshotName(meta), levelOfSnapshot(meta, hasSections(chunk)));
+        isFirstChunk = false;
         return writer.write(chunk);
       },
       async finish() {
@@ -103,20 +103,20 @@ export class FileStorage implements Storage {
 
   async commitSnapshot(meta: SnapshotMeta): Promise<void> {
     await this.#options.wal.mark({ index: meta.index, term: meta.term });
-    this.#marked.add(snapshotName(meta));
+    this.#committedSnapshots.add(snapshotName(meta));
     await this.#purge();
   }
 
   async *readSnapshot(meta: SnapshotMeta): AsyncIterable<Uint8Array> {
-    const { fs, snapFolder, identity } = this.#options;
-    const path = join(snapFolder, snapshotName(meta));
-    for await (const part of readSnapshotFile(fs, path, identity)) {
-      if ('chunk' in part) yield part.chunk;
+    const { fs, snapFolder: snapDir, identity } = this.#options;
+    const path = join(snapDir, snapshotName(meta));
+    for await (const item of readSnapshotFile(fs, path, identity)) {
+      if ('chunk' in item) yield item.chunk;
     }
   }
 
   onSpace(listener: (state: 'full' | 'ok') => void): void {
-    this.#listeners.push(listener);
+    this.#spaceListeners.push(listener);
     if (this.#space === 'full') listener('full');
   }
 
@@ -134,23 +134,23 @@ export class FileStorage implements Storage {
   /** Called by the WAL when it runs out of space for its next segment, and when space is available again. */
   reportSpace(state: 'full' | 'ok'): void {
     this.#space = state;
-    for (const listener of this.#listeners) listener(state);
+    for (const listener of this.#spaceListeners) listener(state);
     if (state === 'ok') this.#fillReserve();
   }
 
   /** Fills the reserve in the background, so the member can serve before the reserve exists. */
   #fillReserve(): void {
-    this.#filling = this.#options.reserve.fill();
+    this.#reserveFill = this.#options.reserve.fill();
   }
 
-  #look(): void {
-    if (this.#filling === undefined) this.#fillReserve();
+  #pollSpace(): void {
+    if (this.#reserveFill === undefined) this.#fillReserve();
     void this.#options.wal.lookForSpace().catch(() => undefined);
   }
 
   async close(): Promise<void> {
     this.#timer.cancel();
-    await this.#filling;
+    await this.#reserveFill;
     await this.#options.wal.close();
     this.#options.release();
   }
@@ -161,23 +161,23 @@ export class FileStorage implements Storage {
    * fallbacks.
    */
   async #purge(): Promise<void> {
-    const { fs, snapFolder, maxSnapshots, maxWals, wal, logger } = this.#options;
-    const files = (await fs.list(snapFolder)).flatMap((name) => {
+    const { fs, snapFolder: snapDir, maxSnapshots, maxWals, wal, logger } = this.#options;
+    const files = (await fs.list(snapDir)).flatMap((name) => {
       const parsed = parseSnapshotName(name);
       return parsed === undefined ? [] : [{ name, index: parsed.index }];
     });
-    const marked = files
-      .filter(({ name }) => this.#marked.has(name))
+    const committed = files
+      .filter(({ name }) => this.#committedSnapshots.has(name))
       .sort((a, b) => b.index - a.index);
-    const [newest = { index: 0 }, fallback] = marked;
-    const useless = files.filter(
-      ({ name, index }) => !this.#marked.has(name) && index < newest.index,
+    const [newest = { index: 0 }, fallback] = committed;
+    const abandoned = files.filter(
+      ({ name, index }) => !this.#committedSnapshots.has(name) && index < newest.index,
     );
-    const keep = Math.max(snapshotsMin, maxSnapshots);
-    const surplus = maxSnapshots === 0 ? [] : [...marked.slice(keep), ...useless];
-    for (const { name } of surplus) await fs.remove(join(snapFolder, name));
+    const keepCount = Math.max(snapshotsMin, maxSnapshots);
+    const obsolete = maxSnapshots === 0 ? [] : [...committed.slice(keepCount), ...abandoned];
+    for (const { name } of obsolete) await fs.remove(join(snapDir, name));
     if (fallback === undefined || maxWals === 0) return;
     await wal.dropBefore(fallback.index + 1, maxWals);
-    logger.debug('purged old snapshots', { snapshots: surplus.length });
+    logger.debug('purged old snapshots', { snapshots: obsolete.length });
   }
 }

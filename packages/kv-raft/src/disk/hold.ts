@@ -19,17 +19,17 @@ type OnLost = (error: DiskError) => void;
  */
 export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
   const { dataDir, clock, logger } = options;
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     try {
-      return await holdFolders(options, onLost);
+      return await acquireDirs(options, onLost);
     } catch (error) {
       // On a full disk, an existing member waits for space. Creating a new member or a backup fails
       // instead.
       const isFull = error instanceof DiskError && lacksSpace(error.cause);
       if (!isFull || inspectDataDir(dataDir).content !== 'member') throw error;
     }
-    if (await makeRoom(options)) continue;
-    if (!isTold)
+    if (await freeSpace(options)) continue;
+    if (!hasWarned)
       logger.warn('disk is full: the member will start when space is available', { dataDir });
     await clock.sleep(spaceLookMs);
   }
@@ -39,34 +39,34 @@ export async function holdDataDir(options: DataDirOptions, onLost?: OnLost): Pro
  * Frees space for the claims, which are tiny but need an inode each. Returns false if there was no
  * reserve to release.
  */
-async function makeRoom(options: DataDirOptions): Promise<boolean> {
+async function freeSpace(options: DataDirOptions): Promise<boolean> {
   const { dataDir, walDir = dataDir, fs = realDiskFs } = options;
-  for (const folder of new Set([dataDir, walDir])) {
-    await removeDeadSign(lockName, { ...options, folder });
+  for (const dir of new Set([dataDir, walDir])) {
+    await removeDeadSign(lockName, { ...options, folder: dir });
   }
   return new Reserve(fs, join(dataDir, 'member'), 0).release();
 }
 
-async function holdFolders(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
+async function acquireDirs(options: DataDirOptions, onLost?: OnLost): Promise<Claim> {
   const { dataDir, walDir = dataDir } = options;
-  const held: { release(): void }[] = [];
+  const locks: { release(): void }[] = [];
   const claims: Claim[] = [];
   const release = (): void => {
-    for (const one of held.splice(0).reverse()) one.release();
+    for (const lock of locks.splice(0).reverse()) lock.release();
   };
-  let folder = dataDir;
+  let dir = dataDir;
   try {
-    const folders = new Map([dataDir, walDir].map((one) => [makeFolder(one), one]));
-    for (folder of folders.values()) {
-      const claim = await claimFolder(lockName, { ...options, folder, onLost });
-      held.push(claim);
+    const dirsByInode = new Map([dataDir, walDir].map((path) => [ensureDir(path), path]));
+    for (dir of dirsByInode.values()) {
+      const claim = await claimFolder(lockName, { ...options, folder: dir, onLost });
+      locks.push(claim);
       claims.push(claim);
     }
-    held.push(lockDataDir(options));
+    locks.push(lockDataDir(options));
   } catch (error) {
     release();
     if (error instanceof DiskError) throw error;
-    throw accessError('write to', folder, error);
+    throw accessError('write to', dir, error);
   }
   const confirm = (): void => {
     for (const claim of claims) claim.confirm();
@@ -75,12 +75,12 @@ async function holdFolders(options: DataDirOptions, onLost?: OnLost): Promise<Cl
 }
 
 /** Creates the directory and returns its device and inode numbers, which identify it regardless of the path. */
-function makeFolder(folder: string): string {
+function ensureDir(dir: string): string {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const { dev, ino } = statSync(folder);
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    const { dev, ino } = statSync(dir);
     return `${dev}:${ino}`;
   } catch (error) {
-    throw accessError('create', folder, error);
+    throw accessError('create', dir, error);
   }
 }

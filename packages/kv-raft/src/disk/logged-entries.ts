@@ -8,35 +8,35 @@ type Run = { readonly firstIndex: number; count: number; readonly block: Buffer 
 
 export class LoggedEntries {
   /** The index before the first entry. */
-  #base: number;
-  #last: number;
+  #baseIndex: number;
+  #lastIndex: number;
   #runs: Run[] = [];
 
   constructor(baseIndex: number) {
-    this.#base = baseIndex;
-    this.#last = baseIndex;
+    this.#baseIndex = baseIndex;
+    this.#lastIndex = baseIndex;
   }
 
   get baseIndex(): number {
-    return this.#base;
+    return this.#baseIndex;
   }
 
   get lastIndex(): number {
-    return this.#last;
+    return this.#lastIndex;
   }
 
   /** Discards all entries because a snapshot at `index` replaced the log. */
   restart(index: number): void {
-    this.#base = index;
-    this.#last = index;
+    this.#baseIndex = index;
+    this.#lastIndex = index;
     this.#runs = [];
   }
 
   /** Appends a block, replacing any entries from its first index on. Throws if that would leave a gap. */
   add(block: Buffer): void {
     const { firstIndex, count } = placeOf(block);
-    if (firstIndex > this.#last + 1) {
-      throw new Error(`entry ${firstIndex} does not follow ${this.#last}`);
+    if (firstIndex > this.#lastIndex + 1) {
+      throw new Error(`entry ${firstIndex} does not follow ${this.#lastIndex}`);
     }
     for (let run = this.#runs.at(-1); run !== undefined; run = this.#runs.at(-1)) {
       run.count = firstIndex - run.firstIndex;
@@ -45,26 +45,26 @@ export class LoggedEntries {
     }
     this.#runs.push({ firstIndex, count, block });
     // A conflicting append may reach below the oldest remaining segment. A snapshot covers that range.
-    this.#last = Math.max(this.#base, firstIndex + count - 1);
+    this.#lastIndex = Math.max(this.#baseIndex, firstIndex + count - 1);
   }
 
   /** Returns all entries after `index`, preceded by as many earlier entries as fit within both limits. */
   after(index: number, { entriesMax, bytesMax } = { entriesMax: 0, bytesMax: 0 }): Entry[] {
-    const first = Math.max(index - entriesMax, this.#base) + 1;
-    const needed: Run[] = [];
+    const firstWanted = Math.max(index - entriesMax, this.#baseIndex) + 1;
+    const neededRuns: Run[] = [];
     let bytesBefore = 0;
     for (const run of this.#runs.toReversed()) {
-      if (run.firstIndex + run.count <= first) break;
+      if (run.firstIndex + run.count <= firstWanted) break;
       if (run.firstIndex + run.count <= index + 1) bytesBefore += run.block.length;
       if (bytesBefore > bytesMax) break;
-      needed.push(run);
+      neededRuns.push(run);
     }
-    const ownBlock = withoutWaste(needed.map(({ block }) => block));
-    return needed.reverse().flatMap(({ firstIndex, count, block }) => {
-      const own = ownBlock(block);
-      const entries = decodeEntries(own);
-      rememberBlock(entries, own);
-      return entries.slice(Math.max(0, first - firstIndex), count);
+    const detachBlock = createBlockDetacher(neededRuns.map(({ block }) => block));
+    return neededRuns.reverse().flatMap(({ firstIndex, count, block }) => {
+      const detached = detachBlock(block);
+      const entries = decodeEntries(detached);
+      rememberBlock(entries, detached);
+      return entries.slice(Math.max(0, firstWanted - firstIndex), count);
     });
   }
 }
@@ -73,9 +73,10 @@ export class LoggedEntries {
  * A Buffer view keeps its entire segment in memory. The returned function copies a block out of its
  * segment if `blocks` use less than half of that segment.
  */
-function withoutWaste(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
-  const used = new Map<ArrayBufferLike, number>();
-  for (const { buffer, length } of blocks) used.set(buffer, (used.get(buffer) ?? 0) + length);
+function createBlockDetacher(blocks: readonly Buffer[]): (block: Buffer) => Buffer {
+  const usedBytes = new Map<ArrayBufferLike, number>();
+  for (const { buffer, length } of blocks)
+    usedBytes.set(buffer, (usedBytes.get(buffer) ?? 0) + length);
   return (block) =>
-    2 * (used.get(block.buffer) ?? 0) < block.buffer.byteLength ? Buffer.from(block) : block;
+    2 * (usedBytes.get(block.buffer) ?? 0) < block.buffer.byteLength ? Buffer.from(block) : block;
 }

@@ -18,18 +18,18 @@ export async function readMember(
   { from, fs = realDiskFs }: { readonly from: MemberFolders; readonly fs?: DiskFs | undefined },
   logger: Logger,
 ): Promise<Omit<RecoveredState, 'identity'>> {
-  const reading = readOnly(fs);
-  const snapFolder = join(from.dataDir, 'member', 'snap');
-  const walFolder = from.walDir ?? join(from.dataDir, 'member', 'wal');
+  const readerFs = createReadOnlyFs(fs);
+  const snapDir = join(from.dataDir, 'member', 'snap');
+  const walDir = from.walDir ?? join(from.dataDir, 'member', 'wal');
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const replay = await replayLog(reading, walFolder);
-      const snapshot = await newestSnapshot(reading, snapFolder, replay, logger);
+      const replay = await replayLog(readerFs, walDir);
+      const snapshot = await newestSnapshot(readerFs, snapDir, replay, logger);
       if (snapshot === undefined && replay.entries.baseIndex > 0) {
         throw new DiskError(
           'E_SNAPSHOT_MISSING',
-          `the log in ${walFolder} starts at entry ${replay.entries.baseIndex + 1} and ` +
-            `no valid snapshot in ${snapFolder} covers the earlier entries. Back up ` +
+          `the log in ${walDir} starts at entry ${replay.entries.baseIndex + 1} and ` +
+            `no valid snapshot in ${snapDir} covers the earlier entries. Back up ` +
             'another member',
         );
       }
@@ -37,11 +37,11 @@ export async function readMember(
     } catch (error) {
       if (attempt < attemptsMax) continue;
       if (error instanceof DiskError) throw error;
-      const what =
+      const reason =
         systemErrorCode(error) === 'ENOENT' ? 'it contains no member' : 'it is not readable';
       throw new DiskError(
         'E_DATA_DIR_ACCESS',
-        `cannot back up ${from.dataDir}: ${what} (${errorMessage(error)}). Pass the data ` +
+        `cannot back up ${from.dataDir}: ${reason} (${errorMessage(error)}). Pass the data ` +
           'directory of a member with --data-dir, and use --wal-dir if its log is stored ' +
           'elsewhere',
         { cause: error, details: { path: from.dataDir } },
@@ -51,20 +51,20 @@ export async function readMember(
 }
 
 /** Wraps `fs` so that the repairs made during a normal startup have no effect. */
-function readOnly(fs: DiskFs): ReadingFs {
+function createReadOnlyFs(fs: DiskFs): ReadingFs {
   // Keep the snapshot in memory, because the member may delete the file after it has been verified.
-  let opened: Buffer = Buffer.alloc(0);
+  let lastOpened: Buffer = Buffer.alloc(0);
   return {
     async open(path) {
       const { bytes } = await fs.readFile(path);
-      opened = bytes;
+      lastOpened = bytes;
       return {
-        readAt: (length, at) => Promise.resolve(bytes.subarray(at, at + length)),
+        readAt: (length, position) => Promise.resolve(bytes.subarray(position, position + length)),
         close: () => Promise.resolve(),
       };
     },
     readFile: (path) => fs.readFile(path),
-    readNow: (_path, length, at) => opened.subarray(at, at + length),
+    readNow: (_path, length, position) => lastOpened.subarray(position, position + length),
     list: (path) => fs.list(path),
     // A corrupt snapshot is skipped without being renamed.
     rename: () => Promise.resolve(),

@@ -78,12 +78,12 @@ export function readRecord(bytes: Buffer, offset: number): WalRecord | undefined
 export function encodeBatch(batch: BatchContent): readonly Uint8Array[] {
   const { hardState, installed, segmentBytes } = batch;
   const runs = batch.runs.map(encodeEntries);
-  const head = Buffer.from(JSON.stringify({ hardState, installed, segmentBytes }));
+  const header = Buffer.from(JSON.stringify({ hardState, installed, segmentBytes }));
   const sizes = Buffer.allocUnsafe(8 + 4 * runs.length);
-  sizes.writeUInt32BE(head.length, 0);
+  sizes.writeUInt32BE(header.length, 0);
   sizes.writeUInt32BE(runs.length, 4);
   for (const [i, run] of runs.entries()) sizes.writeUInt32BE(run.length, 8 + 4 * i);
-  return [sizes, head, ...runs];
+  return [sizes, header, ...runs];
 }
 
 /**
@@ -93,20 +93,20 @@ export function encodeBatch(batch: BatchContent): readonly Uint8Array[] {
 export function decodeBatch(
   payload: Buffer,
 ): Omit<BatchContent, 'runs'> & { readonly blocks: readonly Buffer[] } {
-  const headBytes = payload.readUInt32BE(0);
+  const headerBytes = payload.readUInt32BE(0);
   const count = payload.readUInt32BE(4);
   let offset = 8 + 4 * count;
-  const head = JSON.parse(payload.toString('utf8', offset, offset + headBytes)) as Partial<
+  const header = JSON.parse(payload.toString('utf8', offset, offset + headerBytes)) as Partial<
     Omit<BatchContent, 'runs'>
   >;
-  offset += headBytes;
+  offset += headerBytes;
   const blocks: Buffer[] = [];
   for (let i = 0; i < count; i += 1) {
     const end = offset + payload.readUInt32BE(8 + 4 * i);
     blocks.push(payload.subarray(offset, end));
     offset = end;
   }
-  const { hardState, installed, segmentBytes } = head;
+  const { hardState, installed, segmentBytes } = header;
   return {
     hardState: hardState === undefined ? undefined : { ...hardState, vote: hardState.vote },
     installed,

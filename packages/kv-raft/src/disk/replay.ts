@@ -41,7 +41,7 @@ export type Replay = {
     | undefined;
 };
 
-type State = {
+type ReplayState = {
   readonly identity: Identity;
   hardState: HardState;
   readonly entries: LoggedEntries;
@@ -63,80 +63,81 @@ type SegmentEnd = {
  * How many segments are read even though a snapshot covers them. This is about as much as a member
  * keeps in memory.
  */
-const coveredSegments = 4;
+const coveredSegmentsMax = 4;
 /** The size of a record's leading length and type fields. */
-const recordBeginBytes = 5;
+const recordPrefixBytes = 5;
 
 /**
  * Replays the log without modifying any files. Throws DiskError. A snapshot covers the entries up
  * to `coveredIndex`, so earlier segments are skipped, except for the last few, which followers may
  * need.
  */
-export async function replayLog(fs: ReadingFs, folder: string, coveredIndex = 0): Promise<Replay> {
-  const all = await listSegments(fs, folder);
-  const next = all.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1);
-  const segments = all.slice(Math.max(0, next - coveredSegments));
-  let state: State | undefined;
+export async function replayLog(fs: ReadingFs, walDir: string, coveredIndex = 0): Promise<Replay> {
+  const allSegments = await listSegments(fs, walDir);
+  const firstNeeded = allSegments.findLastIndex(({ firstIndex }) => firstIndex <= coveredIndex + 1);
+  const segments = allSegments.slice(Math.max(0, firstNeeded - coveredSegmentsMax));
+  let state: ReplayState | undefined;
   let format = 0;
   let file: FileContent = { bytes: Buffer.alloc(0), used: 0 };
   let end: SegmentEnd = { path: '', offset: 0, lastRecordOffset: 0, segmentBytes: 0 };
   for (const segment of segments) {
-    const path = join(folder, segment.name);
-    const before = file;
+    const path = join(walDir, segment.name);
+    const previousFile = file;
     file = await fs.readFile(path);
-    const head = decodeSegmentHead(file.bytes, path);
-    ({ format } = head);
+    const header = decodeSegmentHead(file.bytes, path);
+    ({ format } = header);
     state ??= {
-      identity: head.identity,
+      identity: header.identity,
       hardState: { term: 0, vote: undefined, commit: 0 },
       entries: new LoggedEntries(segment.firstIndex - 1),
       markers: [],
-      sequence: head.firstSequence,
-      crc: head.previousCrc,
+      sequence: header.firstSequence,
+      crc: header.previousCrc,
     };
-    const name = segmentName(head.number, head.firstIndex);
-    if (name !== segment.name) throw damage(path, 0, state, `its original name was ${name}`);
-    refuseForeign(path, head.identity, state.identity);
-    if (head.previousCrc !== state.crc) {
+    const name = segmentName(header.number, header.firstIndex);
+    if (name !== segment.name)
+      throw corruptionError(path, 0, state, `its original name was ${name}`);
+    checkSameIdentity(path, header.identity, state.identity);
+    if (header.previousCrc !== state.crc) {
       // A torn tail is zeroed at startup, but can reappear if that sync failed. So trailing bytes
       // only count as corruption if the next segment does not continue from the last valid record.
-      if (before.used > end.offset) throw damagedRecord(end, state);
-      throw damage(path, 0, state, 'it does not continue the previous segment');
+      if (previousFile.used > end.offset) throw corruptRecordError(end, state);
+      throw corruptionError(path, 0, state, 'it does not continue the previous segment');
     }
     end = readSegment(path, file.bytes, state);
   }
   if (state === undefined) {
-    throw new DiskError('E_WAL_DAMAGED', `${folder} contains no log segment`);
+    throw new DiskError('E_WAL_DAMAGED', `${walDir} contains no log segment`);
   }
   const { identity, hardState, entries, markers, sequence, crc } = state;
   const { offset, lastRecordOffset } = end;
   const tail = { offset, sequence, crc, lastRecordOffset };
-  const torn = tornTail(end, file, state);
-  return { identity, format, hardState, entries, markers, segments: all, tail, torn };
+  const torn = findTornTail(end, file, state);
+  return { identity, format, hardState, entries, markers, segments: allSegments, tail, torn };
 }
 
-function refuseForeign(path: string, found: Identity, before: Identity): void {
-  if (found.clusterId === before.clusterId && found.memberId === before.memberId) return;
+function checkSameIdentity(path: string, actual: Identity, expected: Identity): void {
+  if (actual.clusterId === expected.clusterId && actual.memberId === expected.memberId) return;
   throw new DiskError(
     'E_WAL_FOREIGN',
-    `${path} belongs to member ${found.memberId} of cluster ${found.clusterId}, but the ` +
-      `earlier segments belong to member ${before.memberId} of cluster ` +
-      `${before.clusterId}. Restore the correct files`,
+    `${path} belongs to member ${actual.memberId} of cluster ${actual.clusterId}, but the ` +
+      `earlier segments belong to member ${expected.memberId} of cluster ` +
+      `${expected.clusterId}. Restore the correct files`,
   );
 }
 
-async function listSegments(fs: ReadingFs, folder: string): Promise<SegmentInfo[]> {
+async function listSegments(fs: ReadingFs, walDir: string): Promise<SegmentInfo[]> {
   const segments: SegmentInfo[] = [];
-  for (const name of (await fs.list(folder)).sort()) {
+  for (const name of (await fs.list(walDir)).sort()) {
     const parsed = parseSegmentName(name);
     if (parsed !== undefined) segments.push({ name, ...parsed });
   }
   for (const [i, segment] of segments.entries()) {
-    const before = segments[i - 1];
-    if (before === undefined || segment.number === before.number + 1) continue;
+    const previous = segments[i - 1];
+    if (previous === undefined || segment.number === previous.number + 1) continue;
     throw new DiskError(
       'E_WAL_DAMAGED',
-      `a segment is missing in ${folder} between ${before.name} and ${segment.name}. ` +
+      `a segment is missing in ${walDir} between ${previous.name} and ${segment.name}. ` +
         'Entries that this member acknowledged may be lost, so it cannot start. Restore ' +
         `the file, or remove this member ${beginAnew}`,
     );
@@ -144,7 +145,7 @@ async function listSegments(fs: ReadingFs, folder: string): Promise<SegmentInfo[
   return segments;
 }
 
-function readSegment(path: string, bytes: Buffer, state: State): SegmentEnd {
+function readSegment(path: string, bytes: Buffer, state: ReplayState): SegmentEnd {
   let offset = segmentHeadBytes;
   let lastRecordOffset = 0;
   let segmentBytes = 0;
@@ -154,7 +155,7 @@ function readSegment(path: string, bytes: Buffer, state: State): SegmentEnd {
     try {
       segmentBytes = Math.max(segmentBytes, applyRecord(record, state));
     } catch (error) {
-      throw damage(path, offset, state, errorMessage(error), error);
+      throw corruptionError(path, offset, state, errorMessage(error), error);
     }
     state.sequence += 1;
     state.crc = record.crc;
@@ -163,7 +164,8 @@ function readSegment(path: string, bytes: Buffer, state: State): SegmentEnd {
   }
   // A segment is only renamed into place once its first record is durable, so a crash cannot cause
   // this.
-  if (lastRecordOffset === 0) throw damage(path, offset, state, 'its first record is missing');
+  if (lastRecordOffset === 0)
+    throw corruptionError(path, offset, state, 'its first record is missing');
   return { path, offset, lastRecordOffset, segmentBytes };
 }
 
@@ -171,13 +173,17 @@ function readSegment(path: string, bytes: Buffer, state: State): SegmentEnd {
  * Returns the range of bytes after the last valid record if a crash could have left them. Throws if
  * they indicate corruption.
  */
-function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): Replay['torn'] {
+function findTornTail(
+  end: SegmentEnd,
+  { bytes, used }: FileContent,
+  state: ReplayState,
+): Replay['torn'] {
   const { path, offset, segmentBytes } = end;
   const isClean = used <= offset;
   // The size was durable before the segment was renamed into place. If a shorter file does not end
   // in zeros, records may be missing.
-  if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordBeginBytes)) {
-    throw damage(
+  if (bytes.length < segmentBytes && (!isClean || bytes.length < offset + recordPrefixBytes)) {
+    throw corruptionError(
       path,
       offset,
       state,
@@ -187,21 +193,26 @@ function tornTail(end: SegmentEnd, { bytes, used }: FileContent, state: State): 
   if (isClean) return undefined;
   if (readRecord(bytes, offset) !== undefined) {
     // A crash cannot leave a complete record that is out of sequence.
-    throw damage(path, offset, state, 'the record there does not continue the previous one');
+    throw corruptionError(
+      path,
+      offset,
+      state,
+      'the record there does not continue the previous one',
+    );
   }
-  const later = findLaterRecord(bytes, offset, state.sequence);
-  if (later !== undefined) throw damagedRecord(end, state, later);
+  const laterOffset = findLaterRecord(bytes, offset, state.sequence);
+  if (laterOffset !== undefined) throw corruptRecordError(end, state, laterOffset);
   return { path, offset, bytes: used - offset };
 }
 
 /** Applies a record to `state`. Returns the segment size that the record declares, or 0 if it declares none. */
-function applyRecord(record: WalRecord, state: State): number {
+function applyRecord(record: WalRecord, state: ReplayState): number {
   if (record.type === recordType.snapshotMarker) {
     const marker = decodeMarker(record.payload);
-    const last = state.entries.lastIndex;
-    if (marker.index > last) {
+    const lastIndex = state.entries.lastIndex;
+    if (marker.index > lastIndex) {
       throw new Error(
-        `a snapshot of entry ${marker.index} is newer than the log, which ends at ${last}`,
+        `a snapshot of entry ${marker.index} is newer than the log, which ends at ${lastIndex}`,
       );
     }
     state.markers.push(marker);
@@ -227,35 +238,41 @@ function applyRecord(record: WalRecord, state: State): number {
  * Searches from `start` for a complete record with a higher sequence number, which a torn write
  * cannot have left. Returns its offset.
  */
-function findLaterRecord(bytes: Buffer, begin: number, sequence: number): number | undefined {
-  for (let offset = begin; offset + recordHeadBytes < bytes.length; offset += 1) {
+function findLaterRecord(bytes: Buffer, start: number, sequence: number): number | undefined {
+  for (let offset = start; offset + recordHeadBytes < bytes.length; offset += 1) {
     // Rule out implausible sequence numbers before computing the checksum.
-    const found = bytes.readUInt32BE(offset + 5) * 4_294_967_296 + bytes.readUInt32BE(offset + 9);
-    if (found <= sequence || found > sequence + bytes.length) continue;
+    const candidateSequence =
+      bytes.readUInt32BE(offset + 5) * 4_294_967_296 + bytes.readUInt32BE(offset + 9);
+    if (candidateSequence <= sequence || candidateSequence > sequence + bytes.length) continue;
     if (readRecord(bytes, offset) !== undefined) return offset;
   }
   return undefined;
 }
 
-function damagedRecord({ path, offset }: SegmentEnd, state: State, later?: number): DiskError {
-  const follows = later === undefined ? '' : `, and a valid record follows at offset ${later}`;
-  return damage(path, offset, state, `the record there is damaged${follows}`);
+function corruptRecordError(
+  { path, offset }: SegmentEnd,
+  state: ReplayState,
+  laterOffset?: number,
+): DiskError {
+  const suffix =
+    laterOffset === undefined ? '' : `, and a valid record follows at offset ${laterOffset}`;
+  return corruptionError(path, offset, state, `the record there is damaged${suffix}`);
 }
 
-function damage(
+function corruptionError(
   path: string,
   offset: number,
-  state: State,
-  why: string,
+  state: ReplayState,
+  reason: string,
   cause?: unknown,
 ): DiskError {
-  const last = state.entries.lastIndex;
+  const lastIndex = state.entries.lastIndex;
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged at offset ${offset}: ${why}. Entries up to ${last} are readable; ` +
+    `${path} is damaged at offset ${offset}: ${reason}. Entries up to ${lastIndex} are readable; ` +
       'later entries that this member acknowledged may be lost, so it cannot start. Remove ' +
       'this member ' +
       beginAnew,
-    { cause, details: { path, offset, lastReadableIndex: last } },
+    { cause, details: { path, offset, lastReadableIndex: lastIndex } },
   );
 }

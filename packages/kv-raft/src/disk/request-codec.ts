@@ -46,7 +46,7 @@ const kinds = [
 
 const setKind = kinds.indexOf('set');
 const v3Kind = kinds.indexOf('v3');
-const headBytes = 25;
+const headerBytes = 25;
 const flagDir = 1;
 const flagRefresh = 2;
 const flagUnique = 4;
@@ -61,13 +61,13 @@ export function encodeRequest(id: RequestId, request: Request): Buffer {
       return startRequest(id, request.kind, 0);
     case 'expire': {
       const bytes = startRequest(id, request.kind, 8);
-      bytes.writeDoubleBE(request.now, headBytes);
+      bytes.writeDoubleBE(request.now, headerBytes);
       return bytes;
     }
     case 'v3': {
       const bytes = startRequest(id, request.kind, 1 + request.bytes.length);
-      bytes.writeUInt8(request.type, headBytes);
-      bytes.set(request.bytes, headBytes + 1);
+      bytes.writeUInt8(request.type, headerBytes);
+      bytes.set(request.bytes, headerBytes + 1);
       return bytes;
     }
     case 'set':
@@ -86,7 +86,7 @@ export function encodeRequest(id: RequestId, request: Request): Buffer {
 /** Reads the ID of an encoded request without decoding the rest. */
 export function readRequestId(data: Uint8Array): RequestId {
   const bytes = asBuffer(data);
-  if (bytes.length < headBytes) throw cutOff(bytes);
+  if (bytes.length < headerBytes) throw unreadableError(bytes);
   return {
     session: bytes.readDoubleBE(1),
     sequence: readUint64(bytes, 9),
@@ -104,10 +104,10 @@ export function isRequest(data: Uint8Array): boolean {
     readRequestId(bytes);
     const kind = readKind(bytes);
     if (kind === 'barrier') return true;
-    if (kind === 'expire') return bytes.length === headBytes + 8;
-    if (kind === 'v3') return bytes.length > headBytes;
+    if (kind === 'expire') return bytes.length === headerBytes + 8;
+    if (kind === 'v3') return bytes.length > headerBytes;
     const isDelete = kind === 'delete' || kind === 'compareAndDelete';
-    textEnd(bytes, textEnd(bytes, headBytes + (isDelete ? 9 : 17)));
+    textEnd(bytes, textEnd(bytes, headerBytes + (isDelete ? 9 : 17)));
     return true;
   } catch {
     return false;
@@ -115,12 +115,12 @@ export function isRequest(data: Uint8Array): boolean {
 }
 
 /** Returns the path of a `set` command if it is under `dir`, and otherwise undefined. Decodes nothing else. */
-export function pathSetBelow(data: Uint8Array, folder: string): string | undefined {
-  const begin = headBytes + 21;
+export function pathSetBelow(data: Uint8Array, dir: string): string | undefined {
+  const start = headerBytes + 21;
   if (data[0] !== setKind) return undefined;
   const bytes = asBuffer(data);
-  const isBelow = bytes.toString('latin1', begin, begin + folder.length + 1) === `${folder}/`;
-  return isBelow ? bytes.toString('utf8', begin, textEnd(bytes, begin - 4)) : undefined;
+  const isUnderDir = bytes.toString('latin1', start, start + dir.length + 1) === `${dir}/`;
+  return isUnderDir ? bytes.toString('utf8', start, textEnd(bytes, start - 4)) : undefined;
 }
 
 export function isOfV3(data: Uint8Array): boolean {
@@ -129,19 +129,19 @@ export function isOfV3(data: Uint8Array): boolean {
 
 /** Extracts the v3 command from an entry's data. Its `bytes` are a view into `data`. */
 export function decodeV3Command(data: Uint8Array): V3Command {
-  const type = data[headBytes];
-  if (!isOfV3(data) || type === undefined) throw cutOff(asBuffer(data));
-  return { type, bytes: data.subarray(headBytes + 1) };
+  const type = data[headerBytes];
+  if (!isOfV3(data) || type === undefined) throw unreadableError(asBuffer(data));
+  return { type, bytes: data.subarray(headerBytes + 1) };
 }
 
 /** Decodes the v2 request in an entry's data. Throws RequestCodecError for anything else. */
 export function decodeRequest(data: Uint8Array): V2Request {
   const bytes = asBuffer(data);
   const kind = readKind(bytes);
-  if (kind === 'v3') throw cutOff(bytes);
+  if (kind === 'v3') throw unreadableError(bytes);
   try {
     if (kind === 'barrier') return { kind };
-    if (kind === 'expire') return { kind, now: bytes.readDoubleBE(headBytes) };
+    if (kind === 'expire') return { kind, now: bytes.readDoubleBE(headerBytes) };
     if (kind === 'delete' || kind === 'compareAndDelete') return decodeDelete(kind, bytes);
     return decodeWrite(kind, bytes);
   } catch (error) {
@@ -166,21 +166,22 @@ function encodeWrite(id: RequestId, command: WriteCommand): Buffer {
     (command.kind === 'create' && command.unique ? flagUnique : 0) |
     (command.expiration === undefined ? 0 : flagExpiration) |
     (prevValue === undefined ? 0 : flagPrevValue);
-  bytes.writeUInt8(flags, headBytes);
-  bytes.writeDoubleBE(command.expiration ?? 0, headBytes + 1);
-  bytes.writeDoubleBE(command.kind === 'compareAndSwap' ? command.prevIndex : 0, headBytes + 9);
-  let offset = writeText(bytes, command.path, pathBytes, headBytes + 17);
+  bytes.writeUInt8(flags, headerBytes);
+  bytes.writeDoubleBE(command.expiration ?? 0, headerBytes + 1);
+  bytes.writeDoubleBE(command.kind === 'compareAndSwap' ? command.prevIndex : 0, headerBytes + 9);
+  let offset = writeText(bytes, command.path, pathBytes, headerBytes + 17);
   offset = writeText(bytes, prevValue ?? '', prevBytes, offset);
   bytes.write(command.value, offset, 'utf8');
   return bytes;
 }
 
 function decodeWrite(kind: WriteCommand['kind'], bytes: Buffer): Command {
-  const flags = bytes.readUInt8(headBytes);
-  const expiration = (flags & flagExpiration) === 0 ? undefined : bytes.readDoubleBE(headBytes + 1);
-  const prevIndex = bytes.readDoubleBE(headBytes + 9);
-  const pathEnd = textEnd(bytes, headBytes + 17);
-  const path = bytes.toString('utf8', headBytes + 21, pathEnd);
+  const flags = bytes.readUInt8(headerBytes);
+  const expiration =
+    (flags & flagExpiration) === 0 ? undefined : bytes.readDoubleBE(headerBytes + 1);
+  const prevIndex = bytes.readDoubleBE(headerBytes + 9);
+  const pathEnd = textEnd(bytes, headerBytes + 17);
+  const path = bytes.toString('utf8', headerBytes + 21, pathEnd);
   const prevEnd = textEnd(bytes, pathEnd);
   const value = bytes.toString('utf8', prevEnd);
   const dir = (flags & flagDir) !== 0;
@@ -213,18 +214,18 @@ function encodeDelete(id: RequestId, command: DeleteCommand): Buffer {
     (command.kind === 'delete' && command.dir ? flagDir : 0) |
     (command.kind === 'delete' && command.recursive ? flagRecursive : 0) |
     (prevValue === undefined ? 0 : flagPrevValue);
-  bytes.writeUInt8(flags, headBytes);
-  bytes.writeDoubleBE(compare?.prevIndex ?? 0, headBytes + 1);
-  const offset = writeText(bytes, command.path, pathBytes, headBytes + 9);
+  bytes.writeUInt8(flags, headerBytes);
+  bytes.writeDoubleBE(compare?.prevIndex ?? 0, headerBytes + 1);
+  const offset = writeText(bytes, command.path, pathBytes, headerBytes + 9);
   writeText(bytes, prevValue ?? '', prevBytes, offset);
   return bytes;
 }
 
 function decodeDelete(kind: DeleteCommand['kind'], bytes: Buffer): Command {
-  const flags = bytes.readUInt8(headBytes);
-  const prevIndex = bytes.readDoubleBE(headBytes + 1);
-  const pathEnd = textEnd(bytes, headBytes + 9);
-  const path = bytes.toString('utf8', headBytes + 13, pathEnd);
+  const flags = bytes.readUInt8(headerBytes);
+  const prevIndex = bytes.readDoubleBE(headerBytes + 1);
+  const pathEnd = textEnd(bytes, headerBytes + 9);
+  const path = bytes.toString('utf8', headerBytes + 13, pathEnd);
   const prevEnd = textEnd(bytes, pathEnd);
   if (kind === 'delete') {
     return { kind, path, dir: (flags & flagDir) !== 0, recursive: (flags & flagRecursive) !== 0 };
@@ -235,14 +236,14 @@ function decodeDelete(kind: DeleteCommand['kind'], bytes: Buffer): Command {
 }
 
 function readKind(bytes: Buffer): (typeof kinds)[number] {
-  if (bytes.length < headBytes) throw cutOff(bytes);
+  if (bytes.length < headerBytes) throw unreadableError(bytes);
   const kind = kinds[bytes.readUInt8(0)];
-  if (kind === undefined) throw cutOff(bytes);
+  if (kind === undefined) throw unreadableError(bytes);
   return kind;
 }
 
 function startRequest(id: RequestId, kind: (typeof kinds)[number], bodyBytes: number): Buffer {
-  const bytes = Buffer.allocUnsafe(headBytes + bodyBytes);
+  const bytes = Buffer.allocUnsafe(headerBytes + bodyBytes);
   bytes.writeUInt8(kinds.indexOf(kind), 0);
   bytes.writeDoubleBE(id.session, 1);
   writeUint64(bytes, id.sequence, 9);
@@ -258,7 +259,7 @@ function writeText(bytes: Buffer, text: string, length: number, offset: number):
 
 function textEnd(bytes: Buffer, offset: number): number {
   const end = offset + 4 + bytes.readUInt32BE(offset);
-  if (end > bytes.length) throw cutOff(bytes);
+  if (end > bytes.length) throw unreadableError(bytes);
   return end;
 }
 
@@ -266,7 +267,7 @@ function asBuffer(data: Uint8Array): Buffer {
   return Buffer.isBuffer(data) ? data : Buffer.from(data.buffer, data.byteOffset, data.byteLength);
 }
 
-function cutOff(bytes: Buffer): RequestCodecError {
+function unreadableError(bytes: Buffer): RequestCodecError {
   return new RequestCodecError('E_REQUEST_BYTES', 'a log entry contains no readable command', {
     details: { bytes: bytes.length },
   });

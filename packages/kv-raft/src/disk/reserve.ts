@@ -9,13 +9,13 @@ const patternBytes = 128 * 1024;
 
 export class Reserve {
   readonly #fs: DiskFs;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #bytes: number;
   #filling: Promise<boolean> | undefined;
 
-  constructor(fs: DiskFs, memberFolder: string, bytes: number) {
+  constructor(fs: DiskFs, memberDir: string, bytes: number) {
     this.#fs = fs;
-    this.#folder = memberFolder;
+    this.#dir = memberDir;
     this.#bytes = bytes;
   }
 
@@ -30,7 +30,7 @@ export class Reserve {
   /** Deletes the reserve file. Resolves to false if no space was freed. */
   async release(): Promise<boolean> {
     await this.#filling;
-    const path = join(this.#folder, 'reserve');
+    const path = join(this.#dir, 'reserve');
     if (!(await this.#fs.exists(path))) return false;
     return this.#fs.remove(path).then(
       () => true,
@@ -39,14 +39,14 @@ export class Reserve {
   }
 
   async #fill(): Promise<boolean> {
-    const path = join(this.#folder, 'reserve');
-    const isThere = await this.#fs.exists(path);
-    const isGood = isThere && !(await this.#isOfZeros(path).catch(() => false));
-    if (this.#bytes === 0 || isGood) return true;
-    const temporary = join(this.#folder, 'reserve.tmp');
+    const path = join(this.#dir, 'reserve');
+    const exists = await this.#fs.exists(path);
+    const isUsable = exists && !(await this.#isZeroFilled(path).catch(() => false));
+    if (this.#bytes === 0 || isUsable) return true;
+    const tempPath = join(this.#dir, 'reserve.tmp');
     try {
-      await this.#fs.remove(temporary);
-      const file = await this.#fs.open(temporary, 'create');
+      await this.#fs.remove(tempPath);
+      const file = await this.#fs.open(tempPath, 'create');
       try {
         const pattern = randomBytes(patternBytes);
         await file.writeAt(Buffer.alloc(this.#bytes, pattern), 0);
@@ -54,16 +54,16 @@ export class Reserve {
       } finally {
         await file.close();
       }
-      await this.#fs.rename(temporary, path);
+      await this.#fs.rename(tempPath, path);
       return true;
     } catch {
-      await this.#fs.remove(temporary).catch(() => undefined);
-      return isThere;
+      await this.#fs.remove(tempPath).catch(() => undefined);
+      return exists;
     }
   }
 
   /** Detects a reserve written by an older version, which filled it with zeros. */
-  async #isOfZeros(path: string): Promise<boolean> {
+  async #isZeroFilled(path: string): Promise<boolean> {
     const file = await this.#fs.open(path, 'existing');
     try {
       return (await file.readAt(16, 0)).every((byte) => byte === 0);

@@ -13,9 +13,9 @@ import { DiskError, beginAnew, lacksSpace } from './errors.js';
 export const segmentHeadBytes = 56;
 const segmentMagic = 0x43524c57;
 /** An etcd WAL starts with a length followed by these bytes: a CRC record (type 4) with the value 0. */
-const etcdLogBegin = Buffer.from([0x08, 0x04, 0x10, 0x00]);
+const etcdWalPrefix = Buffer.from([0x08, 0x04, 0x10, 0x00]);
 
-export type SegmentHead = {
+export type SegmentHeader = {
   /** The highest `entryLevel` of anything that the log holds or has held. */
   readonly format: number;
   readonly identity: Identity;
@@ -43,24 +43,24 @@ export function parseSegmentName(
   return { number: parseInt(number, 16), firstIndex: parseInt(firstIndex, 16) };
 }
 
-export function encodeSegmentHead(head: SegmentHead): Buffer {
+export function encodeSegmentHead(header: SegmentHeader): Buffer {
   const bytes = Buffer.alloc(segmentHeadBytes);
   bytes.writeUInt32BE(segmentMagic, 0);
-  bytes.writeUInt32BE(head.format, 4);
-  bytes.writeBigUInt64BE(BigInt(`0x${head.identity.clusterId}`), 8);
-  bytes.writeBigUInt64BE(BigInt(`0x${head.identity.memberId}`), 16);
-  writeUint64(bytes, head.number, 24);
-  writeUint64(bytes, head.firstIndex, 32);
-  bytes.writeUInt32BE(head.previousCrc, 40);
-  writeUint64(bytes, head.firstSequence, 44);
+  bytes.writeUInt32BE(header.format, 4);
+  bytes.writeBigUInt64BE(BigInt(`0x${header.identity.clusterId}`), 8);
+  bytes.writeBigUInt64BE(BigInt(`0x${header.identity.memberId}`), 16);
+  writeUint64(bytes, header.number, 24);
+  writeUint64(bytes, header.firstIndex, 32);
+  bytes.writeUInt32BE(header.previousCrc, 40);
+  writeUint64(bytes, header.firstSequence, 44);
   bytes.writeUInt32BE(crc32(bytes.subarray(0, 52)), 52);
   return bytes;
 }
 
 /** Throws DiskError if the header is corrupt or has an unsupported format. */
-export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
+export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHeader {
   if (bytes.length < segmentHeadBytes || bytes.readUInt32BE(0) !== segmentMagic) {
-    throw foreign(path, bytes);
+    throw foreignFileError(path, bytes);
   }
   const format = bytes.readUInt32BE(4);
   if (format > entryLevel.learners) {
@@ -72,7 +72,7 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
     );
   }
   if (crc32(bytes.subarray(0, 52)) !== bytes.readUInt32BE(52)) {
-    throw damaged(path, 'the checksum of its header does not match');
+    throw corruptionError(path, 'the checksum of its header does not match');
   }
   return {
     format,
@@ -87,23 +87,23 @@ export function decodeSegmentHead(bytes: Buffer, path: string): SegmentHead {
   };
 }
 
-function damaged(path: string, why: string): DiskError {
+function corruptionError(path: string, reason: string): DiskError {
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is damaged: ${why}. Entries that this member acknowledged may be lost, so ` +
+    `${path} is damaged: ${reason}. Entries that this member acknowledged may be lost, so ` +
       `it cannot start. Remove this member ${beginAnew}`,
   );
 }
 
 /** The file may be valid for another program, so this error does not advise deleting it. */
-function foreign(path: string, bytes: Buffer): DiskError {
-  const writer =
-    bytes.indexOf(etcdLogBegin) === 8
+function foreignFileError(path: string, bytes: Buffer): DiskError {
+  const origin =
+    bytes.indexOf(etcdWalPrefix) === 8
       ? 'it was written by real etcd'
       : 'it is damaged, or was written by another program';
   return new DiskError(
     'E_WAL_DAMAGED',
-    `${path} is not a Corral log: it has no valid segment header (${writer}). Nothing ` +
+    `${path} is not a Corral log: it has no valid segment header (${origin}). Nothing ` +
       'was changed. Copy the data directory before you attempt a repair; then start the ' +
       'program that wrote it, or use a different data directory for this member',
     { details: { path } },
@@ -118,12 +118,12 @@ function foreign(path: string, bytes: Buffer): DiskError {
  */
 export class SegmentPipeline {
   readonly #fs: DiskFs;
-  readonly #folder: string;
-  readonly #bytes: number;
+  readonly #dir: string;
+  readonly #segmentBytes: number;
   readonly #onSpace: (state: 'full' | 'ok') => void;
   readonly #onFailure: (error: unknown) => void;
   #ready: Promise<DiskFile | undefined> = Promise.resolve(undefined);
-  #begun = false;
+  #started = false;
   /**
    * True from `take` until the taken file has been renamed. Preparing another file in that time
    * would overwrite it.
@@ -139,8 +139,8 @@ export class SegmentPipeline {
     readonly onFailure: (error: unknown) => void;
   }) {
     this.#fs = options.fs;
-    this.#folder = options.folder;
-    this.#bytes = options.segmentBytes;
+    this.#dir = options.folder;
+    this.#segmentBytes = options.segmentBytes;
     this.#onSpace = options.onSpace;
     this.#onFailure = options.onFailure;
   }
@@ -152,9 +152,9 @@ export class SegmentPipeline {
    * full segment size. Otherwise, tries to prepare one of size `bytes`, and resolves to undefined
    * if there is no space. Rejects on a disk failure.
    */
-  async take(bytes = this.#bytes): Promise<DiskFile | undefined> {
+  async take(bytes = this.#segmentBytes): Promise<DiskFile | undefined> {
     this.#isTaken = true;
-    const file = await this.#attempt(bytes);
+    const file = await this.#ensurePrepared(bytes);
     this.#ready = Promise.resolve(undefined);
     this.#isTaken = file !== undefined;
     return file;
@@ -163,12 +163,12 @@ export class SegmentPipeline {
   /** Starts preparing the next segment. Any previously taken file must already have been renamed. */
   begin(): void {
     this.#isTaken = false;
-    this.#attempt(this.#bytes).catch(this.#onFailure);
+    this.#ensurePrepared(this.#segmentBytes).catch(this.#onFailure);
   }
 
   /** Starts the first preparation, unless one has already started. */
   beginFirst(): void {
-    if (!this.#begun) this.begin();
+    if (!this.#started) this.begin();
   }
 
   /** Checks for free space by preparing a segment, unless one is already prepared or being taken. */
@@ -183,14 +183,14 @@ export class SegmentPipeline {
     await file?.close();
   }
 
-  #attempt(bytes: number): Promise<DiskFile | undefined> {
-    this.#begun = true;
+  #ensurePrepared(bytes: number): Promise<DiskFile | undefined> {
+    this.#started = true;
     this.#ready = this.#ready.then((file) => file ?? this.#prepare(bytes));
     return this.#ready;
   }
 
   async #prepare(bytes: number): Promise<DiskFile | undefined> {
-    const path = join(this.#folder, SegmentPipeline.temporaryName);
+    const path = join(this.#dir, SegmentPipeline.temporaryName);
     try {
       await this.#fs.remove(path);
       const created = await this.#fs.open(path, 'create');
@@ -201,7 +201,7 @@ export class SegmentPipeline {
         await created.close();
       }
       const file = await this.#fs.open(path, 'durable');
-      this.#onSpace(bytes === this.#bytes ? 'ok' : 'full');
+      this.#onSpace(bytes === this.#segmentBytes ? 'ok' : 'full');
       return file;
     } catch (error) {
       await this.#fs.remove(path).catch(() => undefined);

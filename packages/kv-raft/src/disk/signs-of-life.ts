@@ -31,52 +31,52 @@ export type Sign = {
   end(): void;
 };
 
-type Watching = { readonly folder: string; readonly clock: Clock; readonly logger: Logger };
+type ProbeOptions = { readonly folder: string; readonly clock: Clock; readonly logger: Logger };
 
 /** Longer socket paths are silently truncated (see sun_path in unix(7)). */
 const socketPathBytesMax = 107;
 export const beatMs = 2_000;
 /** A process is considered dead after this long without a heartbeat. */
-const beatLostMs = 10_000;
-const lookMs = 250;
+const heartbeatTimeoutMs = 10_000;
+const pollIntervalMs = 250;
 /**
  * statfs(2) types of file systems that are local to one machine: ext, XFS, Btrfs, F2FS, ZFS,
  * bcachefs, tmpfs, overlay.
  */
-const localTypes: ReadonlySet<number> = new Set([
+const localFsTypes: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0xca451a4e, 0x01021994, 0x794c7630,
 ]);
 
 /** Creates a liveness marker for `pid`. Its file name starts with `prefix` and identifies the process. */
 export async function showLife(
   prefix: string,
-  { folder, clock, pid }: Watching & { readonly pid: number },
+  { folder: dir, clock, pid }: ProbeOptions & { readonly pid: number },
 ): Promise<Sign> {
-  const socket = isLocal(folder) ? 'socket' : 'beats';
-  const names = `${prefix}.${pid}.${processSpace()}.${randomBytes(4).toString('hex')}`;
-  let name = `${names}.${socket}`;
-  const listening = await listen(folder, name);
-  if (listening === undefined) {
-    name = `${names}.beats`;
-    writeFileSync(join(folder, name), '', { mode: 0o600, flag: 'wx' });
+  const suffix = isOnLocalFs(dir) ? 'socket' : 'beats';
+  const baseName = `${prefix}.${pid}.${readPidNamespace()}.${randomBytes(4).toString('hex')}`;
+  let name = `${baseName}.${suffix}`;
+  const listener = await listen(dir, name);
+  if (listener === undefined) {
+    name = `${baseName}.beats`;
+    writeFileSync(join(dir, name), '', { mode: 0o600, flag: 'wx' });
   }
-  const path = join(folder, name);
-  const beat = (): void => {
+  const path = join(dir, name);
+  const touch = (): void => {
     try {
       lutimesSync(path, clock.wallTime() / 1000, clock.wallTime() / 1000);
     } catch {
       // Ignore the error, which may be a full disk. The next heartbeat may succeed.
     }
   };
-  const beats = name.endsWith('.beats');
-  const timer = beats ? clock.every(beatMs, beat, { background: true }) : undefined;
+  const usesHeartbeat = name.endsWith('.beats');
+  const timer = usesHeartbeat ? clock.every(beatMs, touch, { background: true }) : undefined;
   return {
     name,
-    beats,
+    beats: usesHeartbeat,
     end() {
       timer?.cancel();
       rmSync(path, { force: true });
-      listening?.close();
+      listener?.close();
     },
   };
 }
@@ -85,39 +85,39 @@ export async function showLife(
  * Whether the process that owns the marker is alive. For a heartbeat marker, this can take up to
  * `heartbeatTimeoutMs`.
  */
-export async function showsLife(name: string, watching: Watching): Promise<boolean> {
-  const path = join(watching.folder, name);
-  if (await answers(watching.folder, name)) return true;
+export async function showsLife(name: string, options: ProbeOptions): Promise<boolean> {
+  const path = join(options.folder, name);
+  if (await isSocketAlive(options.folder, name)) return true;
   if (!name.endsWith('.beats')) return false;
-  const { clock, logger } = watching;
-  const first = beatOf(path);
-  if (first === undefined) return false;
+  const { clock, logger } = options;
+  const initialMtime = readMtime(path);
+  if (initialMtime === undefined) return false;
   logger.info('waiting to see whether the last process that used this directory is still running', {
     sign: path,
-    longestMs: beatLostMs,
+    longestMs: heartbeatTimeoutMs,
   });
-  for (const deadline = clock.now() + beatLostMs; clock.now() < deadline;) {
-    await clock.sleep(lookMs);
-    const last = beatOf(path);
-    if (last === undefined) return false;
-    if (last !== first) return true;
+  for (const deadline = clock.now() + heartbeatTimeoutMs; clock.now() < deadline;) {
+    await clock.sleep(pollIntervalMs);
+    const currentMtime = readMtime(path);
+    if (currentMtime === undefined) return false;
+    if (currentMtime !== initialMtime) return true;
   }
   return false;
 }
 
 /** Describes the process that owns a marker, for error messages. */
-export function nameOfProcess(sign: string): string {
-  const [pid, space] = sign.split('.').slice(-4);
-  if (space === processSpace()) return `process ${pid ?? ''}`;
+export function nameOfProcess(markerName: string): string {
+  const [pid, namespaceId] = markerName.split('.').slice(-4);
+  if (namespaceId === readPidNamespace()) return `process ${pid ?? ''}`;
   return `process ${pid ?? ''} in another container or on another machine`;
 }
 
-export function pidOf(sign: string): number {
-  return Number(sign.split('.').at(-4));
+export function pidOf(markerName: string): number {
+  return Number(markerName.split('.').at(-4));
 }
 
 /** Returns the ID of this process's PID namespace. PIDs are only comparable within one namespace. */
-function processSpace(): string {
+function readPidNamespace(): string {
   try {
     return /\d+/.exec(readlinkSync('/proc/self/ns/pid'))?.[0] ?? '0';
   } catch {
@@ -125,29 +125,29 @@ function processSpace(): string {
   }
 }
 
-function isLocal(folder: string): boolean {
-  return localTypes.has(statfsSync(folder).type);
+function isOnLocalFs(dir: string): boolean {
+  return localFsTypes.has(statfsSync(dir).type);
 }
 
-function beatOf(path: string): number | undefined {
+function readMtime(path: string): number | undefined {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs;
 }
 
-type Address = { readonly path: string; close(): void };
+type SocketAddress = { readonly path: string; close(): void };
 
 /** Returns a path to `name` in `dir` that is short enough for a Unix socket address. */
-function addressIn(folder: string, name: string): Address {
-  const path = join(folder, name);
+function openSocketAddress(dir: string, name: string): SocketAddress {
+  const path = join(dir, name);
   if (Buffer.byteLength(path) <= socketPathBytesMax) return { path, close: () => undefined };
-  const fd = openSync(folder, 'r');
+  const fd = openSync(dir, 'r');
   return { path: `/proc/self/fd/${fd}/${name}`, close: () => closeSync(fd) };
 }
 
 /** Resolves to undefined if the socket cannot be created. */
-async function listen(folder: string, name: string): Promise<{ close(): void } | undefined> {
-  const address = addressIn(folder, name);
+async function listen(dir: string, name: string): Promise<{ close(): void } | undefined> {
+  const address = openSocketAddress(dir, name);
   const server = createServer((socket) => socket.destroy());
-  if ((await begin(server, address.path)) !== undefined) {
+  if ((await tryListen(server, address.path)) !== undefined) {
     address.close();
     return undefined;
   }
@@ -162,7 +162,7 @@ async function listen(folder: string, name: string): Promise<{ close(): void } |
   };
 }
 
-function begin(server: Server, path: string): Promise<Error | undefined> {
+function tryListen(server: Server, path: string): Promise<Error | undefined> {
   return new Promise((resolve) => {
     server.once('error', resolve);
     server.listen(path, () => {
@@ -172,8 +172,8 @@ function begin(server: Server, path: string): Promise<Error | undefined> {
   });
 }
 
-async function answers(folder: string, name: string): Promise<boolean> {
-  const address = addressIn(folder, name);
+async function isSocketAlive(dir: string, name: string): Promise<boolean> {
+  const address = openSocketAddress(dir, name);
   try {
     return await new Promise((resolve) => {
       const socket = connect(address.path, () => {

@@ -9,10 +9,10 @@ import type { DiskFile, DiskFs, ReadingFs } from './disk-fs.js';
 import { DiskError, NoSpaceError, lacksSpace } from './errors.js';
 
 const magic = Buffer.from('CRLS0001', 'ascii');
-const chunkHeadBytes = 9;
+const chunkHeaderBytes = 9;
 const chunkType = { meta: 1, data: 2, end: 3 } as const;
 const chunkBytesMax = 64 * 1024 * 1024;
-const blockBytes = 1024 * 1024;
+const readBufferBytes = 1024 * 1024;
 
 /** Names a snapshot file like etcd does, by term and index. */
 export function snapshotName(meta: { readonly term: number; readonly index: number }): string {
@@ -39,37 +39,37 @@ export async function createSnapshotFile(options: {
   /** Records the duration of the final sync in the metrics. */
   readonly timing?: { readonly clock: Clock; readonly fsyncs: Durations | undefined };
 }): Promise<SnapshotWriter> {
-  const { fs, folder, identity, meta, token, timing } = options;
+  const { fs, folder: dir, identity, meta, token, timing } = options;
   const name = snapshotName(meta);
-  const temporary = join(folder, `${name}.${token}.tmp`);
-  const file = await fs.open(temporary, 'create').catch(spaceError);
+  const tempPath = join(dir, `${name}.${token}.tmp`);
+  const file = await fs.open(tempPath, 'create').catch(rethrowAsNoSpace);
   const writer = new ChunkWriter(file);
   const abandon = async (): Promise<void> => {
     await file.close().catch(() => undefined);
-    await fs.remove(temporary);
+    await fs.remove(tempPath);
   };
   try {
     await writer.start({ identity, meta });
   } catch (error) {
     await abandon().catch(() => undefined);
-    spaceError(error);
+    rethrowAsNoSpace(error);
   }
   return {
-    write: (chunk) => writer.chunk(chunkType.data, chunk).catch(spaceError),
+    write: (chunk) => writer.chunk(chunkType.data, chunk).catch(rethrowAsNoSpace),
     async finish() {
-      await writer.chunk(chunkType.end, Buffer.alloc(0)).catch(spaceError);
+      await writer.chunk(chunkType.end, Buffer.alloc(0)).catch(rethrowAsNoSpace);
       const startedAt = timing?.clock.now() ?? 0;
-      await file.sync().catch(spaceError);
+      await file.sync().catch(rethrowAsNoSpace);
       timing?.fsyncs?.add(timing.clock.now() - startedAt);
       await file.close();
-      await fs.rename(temporary, join(folder, name)).catch(spaceError);
-      await fs.syncDirectory(folder);
+      await fs.rename(tempPath, join(dir, name)).catch(rethrowAsNoSpace);
+      await fs.syncDirectory(dir);
     },
     abandon,
   };
 }
 
-type SnapshotPart =
+type SnapshotItem =
   | { readonly meta: SnapshotMeta }
   /** `position` is the offset of the chunk's data in the file. */
   | { readonly chunk: Buffer; readonly position: number };
@@ -79,26 +79,27 @@ export async function* readSnapshotFile(
   fs: Pick<ReadingFs, 'open'>,
   path: string,
   identity: Identity,
-): AsyncGenerator<SnapshotPart, void, undefined> {
+): AsyncGenerator<SnapshotItem, void, undefined> {
   const file = await fs.open(path, 'existing');
-  const next = inBlocks(file);
+  const read = createBufferedReader(file);
   try {
-    const start = await next(magic.length);
-    if (!start.equals(magic)) throw damaged(path, 'it has no valid snapshot header');
+    const fileMagic = await read(magic.length);
+    if (!fileMagic.equals(magic)) throw corruptionError(path, 'it has no valid snapshot header');
     let offset = magic.length;
     let crc = extendCrc(0, magic);
     for (;;) {
-      const head = await next(chunkHeadBytes);
-      if (head.length < chunkHeadBytes) throw damaged(path, 'it is truncated');
-      const length = head.readUInt32BE(0);
-      const type = head.readUInt8(8);
-      if (length > chunkBytesMax) throw damaged(path, `a chunk of ${length} bytes is not allowed`);
-      const body = await next(length);
-      crc = extendCrc(extendCrc(crc, head.subarray(8)), body);
-      if (body.length < length || crc !== head.readUInt32BE(4)) {
-        throw damaged(path, `the checksum at offset ${offset} does not match`);
+      const header = await read(chunkHeaderBytes);
+      if (header.length < chunkHeaderBytes) throw corruptionError(path, 'it is truncated');
+      const length = header.readUInt32BE(0);
+      const type = header.readUInt8(8);
+      if (length > chunkBytesMax)
+        throw corruptionError(path, `a chunk of ${length} bytes is not allowed`);
+      const body = await read(length);
+      crc = extendCrc(extendCrc(crc, header.subarray(8)), body);
+      if (body.length < length || crc !== header.readUInt32BE(4)) {
+        throw corruptionError(path, `the checksum at offset ${offset} does not match`);
       }
-      const position = offset + chunkHeadBytes;
+      const position = offset + chunkHeaderBytes;
       offset = position + length;
       if (type === chunkType.end) return;
       if (type === chunkType.meta) yield { meta: readMeta(path, body, identity) };
@@ -113,18 +114,18 @@ export async function* readSnapshotFile(
  * Returns a function that reads the next `count` bytes of a file, or fewer at its end. The
  * underlying reads are at least 1 MiB.
  */
-function inBlocks(file: Pick<DiskFile, 'readAt'>): (count: number) => Promise<Buffer> {
+function createBufferedReader(file: Pick<DiskFile, 'readAt'>): (count: number) => Promise<Buffer> {
   let block: Buffer = Buffer.alloc(0);
   let offset = 0;
-  let at = 0;
+  let cursor = 0;
   return async (count) => {
-    if (block.length - at < count) {
-      offset += at;
-      block = await file.readAt(Math.max(count, blockBytes), offset);
-      at = 0;
+    if (block.length - cursor < count) {
+      offset += cursor;
+      block = await file.readAt(Math.max(count, readBufferBytes), offset);
+      cursor = 0;
     }
-    const bytes = block.subarray(at, at + count);
-    at += bytes.length;
+    const bytes = block.subarray(cursor, cursor + count);
+    cursor += bytes.length;
     return bytes;
   };
 }
@@ -149,10 +150,10 @@ class ChunkWriter {
   }
 
   async chunk(type: number, body: Uint8Array): Promise<void> {
-    const bytes = Buffer.allocUnsafe(chunkHeadBytes + body.length);
+    const bytes = Buffer.allocUnsafe(chunkHeaderBytes + body.length);
     bytes.writeUInt32BE(body.length, 0);
     bytes.writeUInt8(type, 8);
-    bytes.set(body, chunkHeadBytes);
+    bytes.set(body, chunkHeaderBytes);
     this.#crc = extendCrc(extendCrc(this.#crc, bytes.subarray(8, 9)), body);
     bytes.writeUInt32BE(this.#crc, 4);
     await this.#file.writeAt(bytes, this.#offset);
@@ -165,7 +166,7 @@ function readMeta(path: string, body: Buffer, identity: Identity): SnapshotMeta 
   try {
     content = JSON.parse(body.toString('utf8')) as typeof content;
   } catch {
-    throw damaged(path, 'its metadata is not readable');
+    throw corruptionError(path, 'its metadata is not readable');
   }
   if (content.identity.clusterId !== identity.clusterId) {
     throw new DiskError(
@@ -174,16 +175,16 @@ function readMeta(path: string, body: Buffer, identity: Identity): SnapshotMeta 
     );
   }
   if (basename(path) !== snapshotName(content.meta)) {
-    throw damaged(path, `its original name was ${snapshotName(content.meta)}`);
+    throw corruptionError(path, `its original name was ${snapshotName(content.meta)}`);
   }
   return content.meta;
 }
 
-function damaged(path: string, why: string): DiskError {
-  return new DiskError('E_WAL_DAMAGED', `${path} is damaged: ${why}`, { details: { path } });
+function corruptionError(path: string, reason: string): DiskError {
+  return new DiskError('E_WAL_DAMAGED', `${path} is damaged: ${reason}`, { details: { path } });
 }
 
-function spaceError(error: unknown): never {
+function rethrowAsNoSpace(error: unknown): never {
   if (!lacksSpace(error)) throw error;
   throw new NoSpaceError('E_NO_SPACE', 'no space left for a snapshot', { cause: error });
 }

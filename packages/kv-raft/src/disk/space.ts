@@ -11,9 +11,9 @@ export type Patience =
   /** Fail with NoSpaceError. The write is optional. */
   | 'gives up';
 
-const lookMs = 250;
+const retryIntervalMs = 250;
 
-export type SpaceOptions = {
+export type SpaceManagerOptions = {
   readonly clock: Clock;
   readonly reserve: Reserve;
   readonly onSpace: (state: 'full' | 'ok') => void;
@@ -21,16 +21,16 @@ export type SpaceOptions = {
 };
 
 export class Space {
-  readonly #options: SpaceOptions;
+  readonly #options: SpaceManagerOptions;
   readonly #closing = new AbortController();
-  #reported: 'full' | 'ok' = 'ok';
+  #reportedState: 'full' | 'ok' = 'ok';
   /** The next segment could not be prepared. */
-  #lacksSegment = false;
+  #segmentUnavailable = false;
   /** A write ran out of space, and the reserve has not been refilled since. */
-  #lacksReserve = false;
-  #waiting = 0;
+  #reserveDepleted = false;
+  #pendingWrites = 0;
 
-  constructor(options: SpaceOptions) {
+  constructor(options: SpaceManagerOptions) {
     this.#options = options;
   }
 
@@ -39,43 +39,44 @@ export class Space {
    * nothing from the failed attempt. Rejects with any other error, or with NoSpaceError if `policy`
    * does not allow waiting or `close` was called.
    */
-  async need<T>(patience: Patience, act: () => Promise<T>): Promise<T> {
-    this.#waiting += 1;
+  async need<T>(policy: Patience, write: () => Promise<T>): Promise<T> {
+    this.#pendingWrites += 1;
     try {
       for (;;) {
         try {
           this.#options.confirmHeld?.();
-          const done = await act();
+          const result = await write();
           // If another process took over the directory in the meantime, it may have read the log
           // before this write.
           this.#options.confirmHeld?.();
-          return done;
+          return result;
         } catch (error) {
           if (!lacksSpace(error)) throw error;
-          this.#lacksReserve = true;
+          this.#reserveDepleted = true;
           this.#report();
           if (await this.#options.reserve.release()) continue;
-          if (patience === 'gives up' || this.#closing.signal.aborted) {
+          if (policy === 'gives up' || this.#closing.signal.aborted) {
             throw new NoSpaceError('E_NO_SPACE', 'the disk is full', { cause: error });
           }
         }
-        await this.#options.clock.sleep(lookMs, this.#closing).catch(() => undefined);
+        await this.#options.clock.sleep(retryIntervalMs, this.#closing).catch(() => undefined);
       }
     } finally {
-      this.#waiting -= 1;
+      this.#pendingWrites -= 1;
     }
   }
 
   /** Records whether there was enough space to prepare the next segment. */
   prepared(state: 'full' | 'ok'): void {
-    this.#lacksSegment = state === 'full';
+    this.#segmentUnavailable = state === 'full';
     this.#report();
   }
 
   /** Tries to refill the reserve. The disk stops counting as full once that succeeds. */
   async look(): Promise<void> {
-    if (!this.#lacksReserve || this.#waiting > 0 || !(await this.#options.reserve.fill())) return;
-    this.#lacksReserve = false;
+    if (!this.#reserveDepleted || this.#pendingWrites > 0 || !(await this.#options.reserve.fill()))
+      return;
+    this.#reserveDepleted = false;
     this.#report();
   }
 
@@ -85,9 +86,9 @@ export class Space {
   }
 
   #report(): void {
-    const state = this.#lacksSegment || this.#lacksReserve ? 'full' : 'ok';
-    if (state === this.#reported) return;
-    this.#reported = state;
+    const state = this.#segmentUnavailable || this.#reserveDepleted ? 'full' : 'ok';
+    if (state === this.#reportedState) return;
+    this.#reportedState = state;
     this.#options.onSpace(state);
   }
 }

@@ -18,7 +18,7 @@ export type MachineTag = 'v2' | 'v3';
  */
 export type SessionsData = readonly (readonly [number, number, number, readonly number[]])[];
 
-type SnapshotHead = {
+type SnapshotHeader = {
   readonly format: number;
   readonly index: number;
   readonly sessions: SessionsData;
@@ -33,70 +33,70 @@ const endOfSection = new Uint8Array(0);
 export function beginStateSnapshot(
   state: { readonly index: number; readonly sessions: SessionsData },
   v2: SnapshotInProgress,
-  more: readonly Section[] = [],
+  extraSections: readonly Section[] = [],
 ): SnapshotInProgress {
-  const format = more.length === 0 ? formats.v2Alone : formats.sections;
+  const format = extraSections.length === 0 ? formats.v2Alone : formats.sections;
   const { index, sessions } = state;
-  const head: SnapshotHead = { format, index, sessions };
-  const marks: Uint8Array[] = [Buffer.from(JSON.stringify(head))];
+  const header: SnapshotHeader = { format, index, sessions };
+  const pendingChunks: Uint8Array[] = [Buffer.from(JSON.stringify(header))];
   let source = v2;
-  const left = [...more];
+  const remainingSections = [...extraSections];
   return {
     next(maxBytes) {
-      const mark = marks.shift();
-      if (mark !== undefined) return mark;
+      const pending = pendingChunks.shift();
+      if (pending !== undefined) return pending;
       const chunk = source.next(maxBytes);
       if (chunk !== undefined) return chunk;
-      const section = left.shift();
+      const section = remainingSections.shift();
       if (section === undefined) return undefined;
       source = section.source;
-      marks.push(Buffer.from(section.tag));
+      pendingChunks.push(Buffer.from(section.tag));
       return endOfSection;
     },
     cancel() {
       source.cancel();
-      for (const section of left) section.source.cancel();
+      for (const section of remainingSections) section.source.cancel();
     },
   };
 }
 
 /** Whether the snapshot that starts with this chunk has sections that versions without the v3 API cannot read. */
 export function hasSections(firstChunk: Uint8Array): boolean {
-  const begin = `{"format":${formats.sections},`;
-  return Buffer.from(firstChunk.subarray(0, begin.length)).toString('latin1') === begin;
+  const prefix = `{"format":${formats.sections},`;
+  return Buffer.from(firstChunk.subarray(0, prefix.length)).toString('latin1') === prefix;
 }
 
 /** Reads a snapshot section by section. Throws SnapshotContentError. */
 export class StateReader {
-  readonly head: SnapshotHead;
+  readonly head: SnapshotHeader;
   readonly #chunks: Iterator<Uint8Array>;
   #ended = false;
 
   constructor(chunks: Iterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.iterator]();
-    this.head = parseHead(this.#chunks.next());
+    this.head = parseHeader(this.#chunks.next());
   }
 
   /** Returns the first section, which belongs to the v2 machine. */
   first(): Iterable<Uint8Array> {
-    return this.#untilEnd();
+    return this.#readSection();
   }
 
   /** Yields the remaining sections. Chunks that the caller does not read are skipped. */
   *rest(): Generator<{ readonly tag: string; readonly chunks: Iterable<Uint8Array> }> {
     while (!this.#ended) {
       const next = this.#chunks.next();
-      if (next.done === true) throw unreadable('it ends before the name of a section');
-      const left = this.#untilEnd();
+      if (next.done === true) throw unreadableError('it ends before the name of a section');
+      const section = this.#readSection();
       // Hide the generator's `return`, so that a caller that stops early does not close it. The
       // unread chunks still have to be skipped.
-      const chunks = { [Symbol.iterator]: () => ({ next: () => left.next() }) };
+      const chunks = { [Symbol.iterator]: () => ({ next: () => section.next() }) };
       yield { tag: Buffer.from(next.value).toString('utf8'), chunks };
-      while (left.next().done !== true) continue;
+      while (section.next().done !== true) continue;
     }
   }
 
-  *#untilEnd(): Generator<Uint8Array, undefined> {
+  *#readSection(): Generator<Uint8Array, undefined> {
     for (;;) {
       const next = this.#chunks.next();
       this.#ended = next.done === true;
@@ -107,20 +107,22 @@ export class StateReader {
   }
 }
 
-function parseHead(first: IteratorResult<Uint8Array>): SnapshotHead {
-  let head: SnapshotHead;
+function parseHeader(first: IteratorResult<Uint8Array>): SnapshotHeader {
+  let header: SnapshotHeader;
   try {
     if (first.done === true) throw new Error('empty');
-    head = JSON.parse(Buffer.from(first.value).toString('utf8')) as SnapshotHead;
+    header = JSON.parse(Buffer.from(first.value).toString('utf8')) as SnapshotHeader;
   } catch (error) {
-    throw unreadable('its header is not readable', error);
+    throw unreadableError('its header is not readable', error);
   }
-  if (head.format === formats.v2Alone || head.format === formats.sections) return head;
-  throw unreadable(`its format ${head.format} is from a newer version of Corral: use that version`);
+  if (header.format === formats.v2Alone || header.format === formats.sections) return header;
+  throw unreadableError(
+    `its format ${header.format} is from a newer version of Corral: use that version`,
+  );
 }
 
-function unreadable(why: string, cause?: unknown): SnapshotContentError {
-  return new SnapshotContentError('E_SNAPSHOT_CONTENT', `cannot read the snapshot: ${why}`, {
+function unreadableError(reason: string, cause?: unknown): SnapshotContentError {
+  return new SnapshotContentError('E_SNAPSHOT_CONTENT', `cannot read the snapshot: ${reason}`, {
     cause,
   });
 }

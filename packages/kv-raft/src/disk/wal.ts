@@ -47,7 +47,7 @@ export type WalOptions = {
 };
 
 /** How many snapshot markers each new segment repeats. Recovery does not rely on older snapshots. */
-const markersKept = 8;
+const retainedMarkersMax = 8;
 /** The smallest segment that is worth creating. */
 const segmentBytesMin = 64 * 1024;
 
@@ -60,16 +60,16 @@ export class Wal {
   /** The preallocated size of the current segment. */
   #capacity: number;
   #hardState: HardState | undefined;
-  #knownMarkers: readonly Marker[];
+  #recentMarkers: readonly Marker[];
   /** Whether anything was written since the log was opened. If so, a clean shutdown appends a closing record. */
-  #written = false;
+  #hasWritten = false;
   #segments: SegmentInfo[];
   #offset: number;
   #sequence: number;
   #crc: number;
   #lastIndex: number;
   /** The most recently enqueued write. Never rejects. */
-  #last: Promise<unknown> = Promise.resolve();
+  #lastWrite: Promise<unknown> = Promise.resolve();
   #failure: StorageFailure | undefined;
   #fsyncs = 0;
   #lastFsyncMs = 0;
@@ -85,14 +85,14 @@ export class Wal {
     this.#crc = options.tail.crc;
     this.#lastIndex = options.lastIndex;
     this.#hardState = options.hardState;
-    this.#knownMarkers = options.markers.slice(-markersKept);
+    this.#recentMarkers = options.markers.slice(-retainedMarkersMax);
     this.#space = new Space(options);
-    const { fs, folder, segmentBytes } = options;
+    const { fs, folder: dir, segmentBytes } = options;
     const onSpace = (state: 'full' | 'ok'): void => this.#space.prepared(state);
     const onFailure = (error: unknown): void => {
       this.#fail(error);
     };
-    this.#pipeline = new SegmentPipeline({ fs, folder, segmentBytes, onSpace, onFailure });
+    this.#pipeline = new SegmentPipeline({ fs, folder: dir, segmentBytes, onSpace, onFailure });
   }
 
   get stats(): StorageStats {
@@ -108,16 +108,16 @@ export class Wal {
    * needed to read the snapshot that the batch installs, if any.
    */
   save(batch: SaveBatch, format = 0): Promise<void> {
-    return this.#inTurn('waits', () => this.#writeBatch(batch, format));
+    return this.#enqueue('waits', () => this.#writeBatch(batch, format));
   }
 
   /** Appends a marker that commits a snapshot. */
   mark(marker: Marker): Promise<void> {
-    return this.#inTurn('gives up', async () => {
+    return this.#enqueue('gives up', async () => {
       // The marker is optional. Without it, the snapshot is ignored and the log keeps the entries
       // that it covers.
       await this.#write('gives up', recordType.snapshotMarker, encodeMarker(marker));
-      this.#remember(marker);
+      this.#rememberMarker(marker);
     });
   }
 
@@ -131,11 +131,11 @@ export class Wal {
    * Deletes segments that have no entries at or above `index`, but keeps at least `keepCount`
    * segments. The deletions are not synced. If a crash undoes them, the next purge repeats them.
    */
-  async dropBefore(index: number, keep: number): Promise<void> {
-    const { fs, folder } = this.#options;
-    const needed = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
-    const count = Math.max(0, Math.min(needed, this.#segments.length - keep));
-    for (const { name } of this.#segments.splice(0, count)) await fs.remove(join(folder, name));
+  async dropBefore(index: number, keepCount: number): Promise<void> {
+    const { fs, folder: dir } = this.#options;
+    const firstNeeded = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
+    const count = Math.max(0, Math.min(firstNeeded, this.#segments.length - keepCount));
+    for (const { name } of this.#segments.splice(0, count)) await fs.remove(join(dir, name));
   }
 
   /**
@@ -144,34 +144,34 @@ export class Wal {
    */
   async close(): Promise<void> {
     this.#space.close();
-    await this.#last;
-    if (this.#written && this.#failure === undefined) await this.#writeEnd();
+    await this.#lastWrite;
+    if (this.#hasWritten && this.#failure === undefined) await this.#writeCloseRecord();
     await this.#pipeline.close().catch(() => undefined);
     await this.#file.close();
   }
 
-  async #writeEnd(): Promise<void> {
+  async #writeCloseRecord(): Promise<void> {
     const parts = encodeBatch({ hardState: this.#hardState, installed: undefined, runs: [] });
     const record = this.#encode(recordType.batch, parts);
     // The closing record is best effort, because no client is waiting for it.
     if (this.#fits(record)) await this.#append('gives up', record).catch(() => undefined);
   }
 
-  #inTurn(patience: Patience, write: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(async () => {
+  #enqueue(policy: Patience, write: () => Promise<void>): Promise<void> {
+    const completion = this.#lastWrite.then(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {
         await write();
       } catch (error) {
-        throw patience === 'gives up' && error instanceof NoSpaceError ? error : this.#fail(error);
+        throw policy === 'gives up' && error instanceof NoSpaceError ? error : this.#fail(error);
       }
     });
-    this.#last = done.catch(() => undefined);
-    return done;
+    this.#lastWrite = completion.catch(() => undefined);
+    return completion;
   }
 
-  async #writeBatch(batch: SaveBatch, least: number): Promise<void> {
-    const format = Math.max(least, ...batch.runs.map(levelOfEntries));
+  async #writeBatch(batch: SaveBatch, formatMin: number): Promise<void> {
+    const format = Math.max(formatMin, ...batch.runs.map(levelOfEntries));
     if (format > this.#format) {
       await this.#space.need('waits', this.#options.beforeNewer);
       this.#format = format;
@@ -181,23 +181,23 @@ export class Wal {
     this.#hardState = batch.hardState ?? this.#hardState;
     if (batch.installed !== undefined) {
       this.#lastIndex = batch.installed.index;
-      this.#remember({ index: batch.installed.index, term: batch.installed.term });
+      this.#rememberMarker({ index: batch.installed.index, term: batch.installed.term });
     }
-    const last = batch.runs.at(-1)?.at(-1);
-    if (last !== undefined) this.#lastIndex = last.index;
+    const lastEntry = batch.runs.at(-1)?.at(-1);
+    if (lastEntry !== undefined) this.#lastIndex = lastEntry.index;
   }
 
-  #remember(marker: Marker): void {
-    this.#knownMarkers = [...this.#knownMarkers, marker].slice(-markersKept);
+  #rememberMarker(marker: Marker): void {
+    this.#recentMarkers = [...this.#recentMarkers, marker].slice(-retainedMarkersMax);
   }
 
-  async #write(patience: Patience, type: number, parts: readonly Uint8Array[]): Promise<void> {
+  async #write(policy: Patience, type: number, parts: readonly Uint8Array[]): Promise<void> {
     let record = this.#encode(type, parts);
     if (!this.#fits(record)) {
-      await this.#roll(patience);
+      await this.#roll(policy);
       record = this.#encode(type, parts);
     }
-    await this.#append(patience, record);
+    await this.#append(policy, record);
   }
 
   #encode(type: number, parts: readonly Uint8Array[]): EncodedRecord {
@@ -208,12 +208,12 @@ export class Wal {
     return this.#offset + bytes.length <= this.#capacity;
   }
 
-  async #append(patience: Patience, { bytes, crc }: EncodedRecord): Promise<void> {
+  async #append(policy: Patience, { bytes, crc }: EncodedRecord): Promise<void> {
     const { clock, metrics } = this.#options;
-    this.#written = true;
-    const before = clock.now();
-    await this.#space.need(patience, () => this.#file.writeAt(bytes, this.#offset));
-    this.#lastFsyncMs = clock.now() - before;
+    this.#hasWritten = true;
+    const startedAt = clock.now();
+    await this.#space.need(policy, () => this.#file.writeAt(bytes, this.#offset));
+    this.#lastFsyncMs = clock.now() - startedAt;
     this.#fsyncs += 1;
     metrics?.walFsyncs.add(this.#lastFsyncMs);
     metrics?.walBytes.add('', bytes.length);
@@ -230,47 +230,49 @@ export class Wal {
    * that it is self-contained once earlier segments are deleted. They are durable before the file
    * is renamed into place, so a crash midway leaves the old segment as the last one.
    */
-  async #roll(patience: Patience): Promise<void> {
-    const { fs, folder, identity } = this.#options;
-    const file = await this.#space.need(patience, () => this.#takeSegment());
+  async #roll(policy: Patience): Promise<void> {
+    const { fs, folder: dir, identity } = this.#options;
+    const file = await this.#space.need(policy, () => this.#takeSegment());
     const number = (this.#segments.at(-1)?.number ?? -1) + 1;
     const firstIndex = this.#lastIndex + 1;
-    const first = { sequence: this.#sequence, crc: this.#crc };
-    const head = { format: this.#format, identity, number, firstIndex, previousCrc: first.crc };
-    const pieces = [encodeSegmentHead({ ...head, firstSequence: first.sequence })];
+    const chain = { sequence: this.#sequence, crc: this.#crc };
+    const header = { format: this.#format, identity, number, firstIndex, previousCrc: chain.crc };
+    const buffers = [encodeSegmentHead({ ...header, firstSequence: chain.sequence })];
     const segmentBytes = await file.size();
     const state = { hardState: this.#hardState, installed: undefined, runs: [], segmentBytes };
-    const repeated: (readonly [number, readonly Uint8Array[]])[] = [
+    const repeatedRecords: (readonly [number, readonly Uint8Array[]])[] = [
       [recordType.batch, encodeBatch(state)],
-      ...this.#knownMarkers.map((one) => [recordType.snapshotMarker, encodeMarker(one)] as const),
+      ...this.#recentMarkers.map(
+        (marker) => [recordType.snapshotMarker, encodeMarker(marker)] as const,
+      ),
     ];
-    for (const [type, parts] of repeated) {
-      const { bytes, crc } = encodeRecord(type, first.sequence, first.crc, parts);
-      pieces.push(bytes);
-      first.sequence += 1;
-      first.crc = crc;
+    for (const [type, parts] of repeatedRecords) {
+      const { bytes, crc } = encodeRecord(type, chain.sequence, chain.crc, parts);
+      buffers.push(bytes);
+      chain.sequence += 1;
+      chain.crc = crc;
     }
-    const bytes = Buffer.concat(pieces);
+    const bytes = Buffer.concat(buffers);
     const name = segmentName(number, firstIndex);
-    const temporary = join(folder, SegmentPipeline.temporaryName);
+    const tempPath = join(dir, SegmentPipeline.temporaryName);
     try {
-      await this.#space.need(patience, () => file.writeAt(bytes, 0));
-      await this.#space.need(patience, () => fs.rename(temporary, join(folder, name)));
+      await this.#space.need(policy, () => file.writeAt(bytes, 0));
+      await this.#space.need(policy, () => fs.rename(tempPath, join(dir, name)));
     } catch (error) {
       await file.close();
       // Discard the taken file and restart the pipeline, so that the space checks resume.
       if (error instanceof NoSpaceError) this.#pipeline.begin();
       throw error;
     }
-    await fs.syncDirectory(folder);
-    const old = this.#file;
+    await fs.syncDirectory(dir);
+    const previousFile = this.#file;
     this.#file = file;
     this.#capacity = segmentBytes;
     this.#segments.push({ name, number, firstIndex });
     this.#offset = bytes.length;
-    this.#sequence = first.sequence;
-    this.#crc = first.crc;
-    await old.close();
+    this.#sequence = chain.sequence;
+    this.#crc = chain.crc;
+    await previousFile.close();
     this.#pipeline.begin();
   }
 
@@ -279,8 +281,8 @@ export class Wal {
     const { segmentBytes, reserveBytes } = this.#options;
     let file = await this.#pipeline.take();
     let bytes = Math.min(segmentBytes, reserveBytes);
-    const least = Math.min(bytes, segmentBytesMin);
-    for (; file === undefined && bytes > 0 && bytes >= least; bytes = Math.floor(bytes / 2)) {
+    const bytesMin = Math.min(bytes, segmentBytesMin);
+    for (; file === undefined && bytes > 0 && bytes >= bytesMin; bytes = Math.floor(bytes / 2)) {
       file = await this.#pipeline.take(bytes);
     }
     if (file !== undefined) return file;

@@ -10,29 +10,29 @@ import type { BootstrapPlan } from '../bootstrap/plan.js';
 
 export class InitialDataError extends CodedError<'E_INITIAL_DATA'> {}
 
-type BeginConfig = Pick<ServerConfig, 'initialData' | 'bumpRevision' | 'enableV3'>;
+type InitConfig = Pick<ServerConfig, 'initialData' | 'bumpRevision' | 'enableV3'>;
 type MemberPlan = BootstrapPlan & { readonly kind: 'new' | 'join' };
 
 /** Rejects with InitialDataError or DiskError, in which case no member is created. */
 export async function beginMember(
   options: DataDirOptions,
   plan: MemberPlan,
-  { initialData, bumpRevision, enableV3 }: BeginConfig,
+  { initialData, bumpRevision, enableV3 }: InitConfig,
 ): Promise<void> {
   if (initialData !== undefined && plan.kind === 'new') {
-    await beginWithData(options, plan, { path: initialData, bumpRevision, enableV3 });
+    await initializeFromData(options, plan, { path: initialData, bumpRevision, enableV3 });
     return;
   }
   if (initialData !== undefined) {
     options.logger.warn('-initial-data has no effect: this member is joining an existing cluster');
   }
-  await createMember(options, firstLog(plan));
+  await createMember(options, buildInitialLog(plan));
 }
 
-async function beginWithData(
+async function initializeFromData(
   options: DataDirOptions,
   plan: MemberPlan & { readonly kind: 'new' },
-  { path, bumpRevision, enableV3 }: Omit<BeginConfig, 'initialData'> & { readonly path: string },
+  { path, bumpRevision, enableV3 }: Omit<InitConfig, 'initialData'> & { readonly path: string },
 ): Promise<void> {
   const { clock, logger } = options;
   const { contentFor, readInitialData } = await import('./initial-data.js');
@@ -59,7 +59,7 @@ async function beginWithData(
 }
 
 /** Builds one membership entry per initial member. The entries are identical on all members. */
-function firstLog(plan: MemberPlan): NewMember {
+function buildInitialLog(plan: MemberPlan): NewMember {
   const identity = { clusterId: plan.clusterId, memberId: plan.memberId };
   if (plan.kind === 'join') {
     return { identity, hardState: { term: 0, vote: undefined, commit: 0 }, entries: [] };

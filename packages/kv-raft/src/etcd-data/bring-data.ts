@@ -43,90 +43,93 @@ export type BroughtFacts = {
 export type BroughtData = {
   readonly facts: BroughtFacts;
   /** Writes a directory that can be passed to `--initial-data`. */
-  readonly writeTo: (folder: string) => Promise<void>;
+  readonly writeTo: (dir: string) => Promise<void>;
   /** Writes a data directory for a member that runs a real etcd. The v2 keys are not included. */
-  readonly writeForEtcd: (folder: string, etcd: NewEtcd) => Promise<void>;
+  readonly writeForEtcd: (dir: string, etcd: NewEtcd) => Promise<void>;
 };
 
-type Tools = { readonly clock: Clock; readonly logger: Logger; readonly pid: number };
+type Dependencies = { readonly clock: Clock; readonly logger: Logger; readonly pid: number };
 
 const alarmNames: readonly string[] = ['NONE', 'NOSPACE', 'CORRUPT'];
 
 /** Reads a snapshot, or the data directory of a stopped member. Rejects with EtcdDataError. */
-export async function bringData(path: string, tools: Tools): Promise<BroughtData> {
+export async function bringData(path: string, deps: Dependencies): Promise<BroughtData> {
   // The temp directory may not exist yet in a container.
   mkdirSync(tmpdir(), { recursive: true });
-  const work = mkdtempSync(join(tmpdir(), 'corral-data-'));
+  const workDir = mkdtempSync(join(tmpdir(), 'corral-data-'));
   try {
-    const place = await findData(path, work);
-    const isOfEtcd = isEtcdData({ dataDir: place });
-    const before = isOfEtcd ? lastChange(place) : 0;
-    if (isOfEtcd) refuseRunning({ dataDir: place });
-    const data = await readInitialData(place, { skipsHash: false, ...tools });
+    const dataPath = await findData(path, workDir);
+    const isFromEtcd = isEtcdData({ dataDir: dataPath });
+    const mtimeBefore = isFromEtcd ? latestMtime(dataPath) : 0;
+    if (isFromEtcd) refuseRunning({ dataDir: dataPath });
+    const data = await readInitialData(dataPath, { skipsHash: false, ...deps });
     // The file locks of an etcd in another container are not visible, so check for modifications as
     // well.
-    if (isOfEtcd && lastChange(place) !== before) {
+    if (isFromEtcd && latestMtime(dataPath) !== mtimeBefore) {
       throw new EtcdDataError(
         'E_ETCD_RUNNING',
         `${path} changed while it was being read: a real etcd is using it`,
       );
     }
     return {
-      facts: factsOf(data, alarmsIn(place)),
-      writeTo: (to) => write(data, to, tools),
-      writeForEtcd: (to, etcd) => writeEtcdMember(to, data.v3 ?? emptyV3(tools.clock), etcd),
+      facts: summarize(data, readAlarmNames(dataPath)),
+      writeTo: (to) => writeSeedDir(data, to, deps),
+      writeForEtcd: (to, etcd) => writeEtcdMember(to, data.v3 ?? emptyV3(deps.clock), etcd),
     };
   } catch (error) {
-    throw inWordsOf(path, work, error);
+    throw withUserPath(path, workDir, error);
   } finally {
-    rmSync(work, { recursive: true, force: true });
+    rmSync(workDir, { recursive: true, force: true });
   }
 }
 
 /** Rewrites an error to mention the path that the user gave instead of the temporary paths in `workDir`. */
-function inWordsOf(path: string, work: string, error: unknown): EtcdDataError {
+function withUserPath(path: string, workDir: string, error: unknown): EtcdDataError {
   const code = error instanceof EtcdDataError ? error.code : 'E_ETCD_DAMAGED';
-  const text = [join(work, 'member'), join(work, snapshotName), work].reduce(
-    (message, one) => message.replaceAll(one, path),
+  const message = [join(workDir, 'member'), join(workDir, snapshotName), workDir].reduce(
+    (result, tempPath) => result.replaceAll(tempPath, path),
     errorMessage(error),
   );
   const details = error instanceof EtcdDataError ? error.details : { path };
-  return new EtcdDataError(code, text, { cause: error, details });
+  return new EtcdDataError(code, message, { cause: error, details });
 }
 
-function lastChange(dataDir: string): number {
-  const files = Object.values(memberFolders({ dataDir })).flatMap((folder) =>
-    readdirSync(folder).map((name) => join(folder, name)),
+function latestMtime(dataDir: string): number {
+  const files = Object.values(memberFolders({ dataDir })).flatMap((dir) =>
+    readdirSync(dir).map((name) => join(dir, name)),
   );
   return Math.max(...files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
 }
 
-function alarmsIn(place: string): readonly string[] {
-  const isFile = !statSync(place).isDirectory();
-  const inFolder = [join(place, snapshotName), join(memberFolders({ dataDir: place }).snap, 'db')];
-  const database = isFile ? place : inFolder.find((path) => existsSync(path));
+function readAlarmNames(dataPath: string): readonly string[] {
+  const isFile = !statSync(dataPath).isDirectory();
+  const candidates = [
+    join(dataPath, snapshotName),
+    join(memberFolders({ dataDir: dataPath }).snap, 'db'),
+  ];
+  const database = isFile ? dataPath : candidates.find((path) => existsSync(path));
   if (database === undefined) return [];
   using reader = new DatabaseReader(database, { skipsHash: true });
   return [...new Set(reader.alarms().map(({ alarm }) => alarmNames[alarm] ?? String(alarm)))];
 }
 
-function factsOf(
+function summarize(
   { origin, store, v3 }: InitialData,
   alarmsLeftOut: readonly string[],
 ): BroughtFacts {
   const nodes = [...store.nodes()];
-  const below = (prefix: string): number =>
+  const countKeysUnder = (prefix: string): number =>
     nodes.filter(({ path, value }) => value !== undefined && path.startsWith(`${prefix}/`)).length;
-  const v2 = { keys: below(keysPrefix), users: below(usersPath) };
+  const v2 = { keys: countKeysUnder(keysPrefix), users: countKeysUnder(usersPath) };
   return {
     origin,
-    ...(v3 === undefined ? {} : { v3: factsOfV3(v3) }),
+    ...(v3 === undefined ? {} : { v3: summarizeV3(v3) }),
     ...(v2.keys + v2.users === 0 ? {} : { v2 }),
     alarmsLeftOut,
   };
 }
 
-function factsOfV3({ store, auth }: V3Machine): NonNullable<BroughtFacts['v3']> {
+function summarizeV3({ store, auth }: V3Machine): NonNullable<BroughtFacts['v3']> {
   return {
     keys: store.keys,
     revision: store.revision,
@@ -137,13 +140,13 @@ function factsOfV3({ store, auth }: V3Machine): NonNullable<BroughtFacts['v3']> 
 }
 
 /** Writes the data under placeholder IDs. Each member of the new cluster gets its own ID later. */
-async function write(
+async function writeSeedDir(
   { index, store, v3 }: InitialData,
-  folder: string,
-  tools: Tools,
+  dir: string,
+  deps: Dependencies,
 ): Promise<void> {
   const id = '1';
   const meta = { index: Math.max(index, 1), term: firstTerm, voters: [id] };
   const identity = { clusterId: id, memberId: id };
-  await beginWith({ dataDir: folder, ...tools }, { identity, meta, store, v3 });
+  await beginWith({ dataDir: dir, ...deps }, { identity, meta, store, v3 });
 }

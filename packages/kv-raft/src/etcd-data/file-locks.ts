@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 
 /** An open file's device and inode numbers, and the /proc files needed to look up its locks. */
-export type LockTexts = {
+export type LockInfo = {
   readonly dev: number;
   readonly ino: number;
   /** The contents of /proc/self/fdinfo for the file's descriptor. */
@@ -16,20 +16,20 @@ export type LockTexts = {
 
 /** Throws if the lock state cannot be determined. */
 export function isLocked(path: string): boolean {
-  const file = openSync(path, 'r');
+  const fd = openSync(path, 'r');
   try {
-    const { dev, ino } = fstatSync(file);
-    const [fdinfo, mounts, locks] = [`self/fdinfo/${file}`, 'self/mountinfo', 'locks'].map((name) =>
+    const { dev, ino } = fstatSync(fd);
+    const [fdinfo, mounts, locks] = [`self/fdinfo/${fd}`, 'self/mountinfo', 'locks'].map((name) =>
       readFileSync(`/proc/${name}`, 'utf8'),
     ) as [string, string, string];
     return listsLock({ dev, ino, fdinfo, mounts, locks });
   } finally {
-    closeSync(file);
+    closeSync(fd);
   }
 }
 
-export function listsLock({ dev, ino, fdinfo, mounts, locks }: LockTexts): boolean {
-  const device = mountedDevice(fdinfo, mounts) ?? statDevice(dev);
+export function listsLock({ dev, ino, fdinfo, mounts, locks }: LockInfo): boolean {
+  const device = findMountDevice(fdinfo, mounts) ?? splitDeviceNumber(dev);
   const hex = device.map((value) => value.toString(16).padStart(2, '0')).join(':');
   return locks.includes(` ${hex}:${ino} `);
 }
@@ -38,13 +38,13 @@ export function listsLock({ dev, ino, fdinfo, mounts, locks }: LockTexts): boole
  * Returns the device of the file's mount, which is what /proc/locks lists. On Btrfs, `stat` reports
  * the subvolume's device instead. Returns undefined if the mount is not visible, as in a chroot.
  */
-function mountedDevice(fdinfo: string, mounts: string): readonly number[] | undefined {
-  const mount = /^mnt_id:\s*(\d+)$/m.exec(fdinfo)?.[1] ?? '';
-  const line = mounts.split('\n').find((one) => one.startsWith(`${mount} `));
+function findMountDevice(fdinfo: string, mounts: string): readonly number[] | undefined {
+  const mountId = /^mnt_id:\s*(\d+)$/m.exec(fdinfo)?.[1] ?? '';
+  const line = mounts.split('\n').find((entry) => entry.startsWith(`${mountId} `));
   return line?.split(' ')[2]?.split(':').map(Number);
 }
 
 /** Splits a device number like glibc's major() and minor(). */
-function statDevice(dev: number): readonly number[] {
+function splitDeviceNumber(dev: number): readonly number[] {
   return [Math.floor(dev / 256) % 4096, (dev % 256) + Math.floor(dev / 2 ** 20) * 256];
 }

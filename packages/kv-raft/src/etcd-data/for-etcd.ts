@@ -27,26 +27,26 @@ export type EtcdFiles = {
 /** `from` is any path that `readInitialData` accepts. `dir` must already exist. */
 export async function writeForEtcd(
   from: string,
-  folder: string,
-  tools: { readonly clock: Clock; readonly logger: Logger },
+  dir: string,
+  deps: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<EtcdFiles> {
-  const { store, v3 } = await readInitialData(from, { skipsHash: false, ...tools });
-  const snapshot = v3 === undefined ? undefined : join(folder, 'snapshot.db');
+  const { store, v3 } = await readInitialData(from, { skipsHash: false, ...deps });
+  const snapshot = v3 === undefined ? undefined : join(dir, 'snapshot.db');
   if (v3 !== undefined && snapshot !== undefined) await writeSnapshot(v3, snapshot);
   // Drop expired keys first, because importing them would bring them back.
-  store.expire(tools.clock.wallTime());
-  const all = [...store.nodes()];
-  const hasV2Users = all.some(({ path }) => path.startsWith(`${usersPath}/`));
-  const nodes = all.filter(({ path }) => path.startsWith(`${keysPrefix}/`));
+  store.expire(deps.clock.wallTime());
+  const allNodes = [...store.nodes()];
+  const hasV2Users = allNodes.some(({ path }) => path.startsWith(`${usersPath}/`));
+  const nodes = allNodes.filter(({ path }) => path.startsWith(`${keysPrefix}/`));
   if (nodes.length === 0) return { snapshot, v2Keys: undefined, hasV2Users };
-  const path = join(folder, 'v2-keys.json');
-  const text = `${JSON.stringify({ Root: treeOf(nodes) })}\n`;
+  const path = join(dir, 'v2-keys.json');
+  const text = `${JSON.stringify({ Root: buildSavedTree(nodes) })}\n`;
   await writeFile(path, text, { mode: 0o600, flush: true });
-  return { snapshot, v2Keys: { path, hidden: hiddenIn(nodes) }, hasV2Users };
+  return { snapshot, v2Keys: { path, hidden: findHiddenPaths(nodes) }, hasV2Users };
 }
 
 /** The name and peer URLs of a single etcd that is started without any address flags. */
-const alone = { name: 'default', peerUrls: ['http://localhost:2380'] };
+const defaultMember = { name: 'default', peerUrls: ['http://localhost:2380'] };
 
 /**
  * Writes the data directory of a single-member cluster. The v2 keys are not included, and their
@@ -54,18 +54,20 @@ const alone = { name: 'default', peerUrls: ['http://localhost:2380'] };
  */
 export async function writeEtcdFolder(
   from: string,
-  folder: string,
-  { token, ...tools }: { readonly clock: Clock; readonly logger: Logger; readonly token: string },
+  dir: string,
+  { token, ...deps }: { readonly clock: Clock; readonly logger: Logger; readonly token: string },
 ): Promise<{ readonly v2Keys: readonly string[] }> {
-  const { store, v3 } = await readInitialData(from, { skipsHash: false, ...tools });
-  await writeEtcdMember(folder, v3 ?? emptyV3(tools.clock), {
-    own: alone.name,
-    members: [alone],
+  const { store, v3 } = await readInitialData(from, { skipsHash: false, ...deps });
+  await writeEtcdMember(dir, v3 ?? emptyV3(deps.clock), {
+    own: defaultMember.name,
+    members: [defaultMember],
     token,
   });
   const paths = Array.from(store.nodes(), ({ path }) => path.split('/'));
-  const top = paths.filter(([, root, name]) => `/${root}` === keysPrefix && name !== undefined);
-  return { v2Keys: [...new Set(top.map(([, , name]) => `/${name}`))] };
+  const keyPaths = paths.filter(
+    ([, root, name]) => `/${root}` === keysPrefix && name !== undefined,
+  );
+  return { v2Keys: [...new Set(keyPaths.map(([, , name]) => `/${name}`))] };
 }
 
 async function writeSnapshot(v3: V3Machine, path: string): Promise<void> {
@@ -89,28 +91,31 @@ type SavedNode = {
 };
 
 /** The import only copies keys, so each key gets the earliest expiration of itself and its parent directories. */
-function treeOf(nodes: readonly PlainNode[]): SavedNode {
-  const root = { Children: noChildren(), soonest: Infinity };
-  const folders = new Map([[keysPrefix, root]]);
+function buildSavedTree(nodes: readonly PlainNode[]): SavedNode {
+  const root = { Children: emptyChildren(), soonest: Infinity };
+  const dirs = new Map([[keysPrefix, root]]);
   for (const { path, value, expiration = Infinity } of nodes) {
-    const at = path.lastIndexOf('/');
-    const parent = folders.get(path.slice(0, at)) ?? root;
-    const soonest = Math.min(expiration, parent.soonest);
-    const expires = soonest === Infinity ? {} : { ExpireTime: new Date(soonest).toISOString() };
-    const folder = { Children: noChildren(), soonest };
-    if (value === undefined) folders.set(path, folder);
-    parent.Children[path.slice(at + 1)] =
-      value === undefined ? { Children: folder.Children } : { Value: value, ...expires };
+    const lastSlash = path.lastIndexOf('/');
+    const parent = dirs.get(path.slice(0, lastSlash)) ?? root;
+    const earliestExpiration = Math.min(expiration, parent.soonest);
+    const expiryField =
+      earliestExpiration === Infinity
+        ? {}
+        : { ExpireTime: new Date(earliestExpiration).toISOString() };
+    const dir = { Children: emptyChildren(), soonest: earliestExpiration };
+    if (value === undefined) dirs.set(path, dir);
+    parent.Children[path.slice(lastSlash + 1)] =
+      value === undefined ? { Children: dir.Children } : { Value: value, ...expiryField };
   }
   return { Children: root.Children };
 }
 
 /** Uses a null prototype, because a key may be named `__proto__`. */
-function noChildren(): Record<string, SavedNode> {
+function emptyChildren(): Record<string, SavedNode> {
   return Object.create(null) as Record<string, SavedNode>;
 }
 
-function hiddenIn(nodes: readonly PlainNode[]): readonly string[] {
+function findHiddenPaths(nodes: readonly PlainNode[]): readonly string[] {
   return nodes
     .map(({ path }) => path.slice(keysPrefix.length))
     .filter((path) => /\/_[^/]*$/.test(path))

@@ -35,7 +35,7 @@ export type InitialData = {
   readonly origin: string;
 };
 
-type Tools = { readonly clock: Clock; readonly logger: Logger };
+type Dependencies = { readonly clock: Clock; readonly logger: Logger };
 
 /** A v3 snapshot with this name in a backup directory replaces the backup's own v3 keys. */
 export const snapshotName = 'snapshot.db';
@@ -50,28 +50,28 @@ export type InitialDataOptions = {
 /** Reads a snapshot or a data directory, which may be in use. Rejects if it cannot be read. */
 export async function readInitialData(
   path: string,
-  { skipsHash, bumpRevision = 0, ...tools }: Tools & InitialDataOptions,
+  { skipsHash, bumpRevision = 0, ...deps }: Dependencies & InitialDataOptions,
 ): Promise<InitialData> {
-  const data = await readAll(path, { skipsHash, ...tools });
+  const data = await readSnapshotOrDir(path, { skipsHash, ...deps });
   if (bumpRevision > 0) data.v3?.store.leaveOutRevisions(bumpRevision);
   return data;
 }
 
-async function readAll(
+async function readSnapshotOrDir(
   path: string,
-  { skipsHash, ...tools }: Tools & { readonly skipsHash: boolean },
+  { skipsHash, ...deps }: Dependencies & { readonly skipsHash: boolean },
 ): Promise<InitialData> {
-  const isFolder = statSync(path).isDirectory();
-  const snapshot = isFolder ? join(path, snapshotName) : path;
+  const isDir = statSync(path).isDirectory();
+  const snapshot = isDir ? join(path, snapshotName) : path;
   const hasSnapshot = existsSync(snapshot);
-  const hasMember = isFolder && (existsSync(join(path, 'member')) || !hasSnapshot);
-  const data = hasMember ? await readFolder(path, tools) : nothing();
+  const hasMember = isDir && (existsSync(join(path, 'member')) || !hasSnapshot);
+  const data = hasMember ? await readDataDir(path, deps) : emptyInitialData();
   if (!hasSnapshot) return data;
-  const v3 = readV3Data(snapshot, [], tools.clock, { skipsHash });
-  return { ...data, v3, origin: hasMember ? data.origin : originOf(snapshot) };
+  const v3 = readV3Data(snapshot, [], deps.clock, { skipsHash });
+  return { ...data, v3, origin: hasMember ? data.origin : readSnapshotOrigin(snapshot) };
 }
 
-function originOf(snapshot: string): string {
+function readSnapshotOrigin(snapshot: string): string {
   using database = new DatabaseReader(snapshot, { skipsHash: true });
   return nameOf({ version: releaseOf(database.clusterVersion()) });
 }
@@ -89,14 +89,14 @@ export function contentFor(
   return { identity: { clusterId, memberId: plan.memberId }, ...content };
 }
 
-function nothing(): InitialData {
+function emptyInitialData(): InitialData {
   const { store, members } = new EtcdState();
   return { index: 0, store, members, v3: undefined, origin: 'etcd' };
 }
 
 /** Reads a data directory, and drops the old cluster's membership and version. */
-async function readFolder(dataDir: string, tools: Tools): Promise<InitialData> {
-  const data = await (isEtcdData({ dataDir }) ? readEtcd : readOwn)(dataDir, tools);
+async function readDataDir(dataDir: string, deps: Dependencies): Promise<InitialData> {
+  const data = await (isEtcdData({ dataDir }) ? readEtcdDataDir : readCorralDataDir)(dataDir, deps);
   for (const name of ['members', 'removed_members', 'version']) {
     const path = `${clusterPrefix}/${name}`;
     data.store.apply({ kind: 'delete', path, dir: true, recursive: true });
@@ -105,7 +105,10 @@ async function readFolder(dataDir: string, tools: Tools): Promise<InitialData> {
   return data;
 }
 
-async function readEtcd(dataDir: string, { clock, logger }: Tools): Promise<InitialData> {
+async function readEtcdDataDir(
+  dataDir: string,
+  { clock, logger }: Dependencies,
+): Promise<InitialData> {
   const data = await readEtcdData({ dataDir }, logger, (path, entries) =>
     readV3Data(path, entries, clock),
   );
@@ -114,22 +117,25 @@ async function readEtcd(dataDir: string, { clock, logger }: Tools): Promise<Init
 }
 
 /** Applies every log entry, even those not known to be committed, as a backup does. */
-async function readOwn(dataDir: string, { clock, logger }: Tools): Promise<InitialData> {
+async function readCorralDataDir(
+  dataDir: string,
+  { clock, logger }: Dependencies,
+): Promise<InitialData> {
   const { snapshot, entries } = await readMember({ from: { dataDir } }, logger);
   const v3 = new V3Machine({ clock, defer: (run) => run() });
-  const state = new Applier(unheard, { historyMax, v3 });
-  if (snapshot !== undefined) state.restore(snapshot.meta, snapshot.chunks);
+  const applier = new Applier(noopListener, { historyMax, v3 });
+  if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
   for (const entry of entries) {
-    if (entry.index > state.appliedIndex) state.apply(entry);
-    while (state.isBusy) state.continue();
+    if (entry.index > applier.appliedIndex) applier.apply(entry);
+    while (applier.isBusy) applier.continue();
   }
   // Clear the alarms, which refer to the old members.
   v3.alarms.restore(new Alarms().encode());
-  const { appliedIndex: index, store, members, hasV3 } = state;
+  const { appliedIndex: index, store, members, hasV3 } = applier;
   return { index, store, members, v3: hasV3 ? v3 : undefined, origin: 'Corral' };
 }
 
-const unheard = {
+const noopListener = {
   onRequest: (): void => undefined,
   onMembership: (): void => undefined,
   onClusterData: (): void => undefined,

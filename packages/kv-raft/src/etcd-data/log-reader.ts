@@ -30,12 +30,12 @@ export type EtcdLog = {
 
 type Segment = { readonly name: string; readonly number: number; readonly firstIndex: number };
 
-const recordHead = new MessageType('Record', { type: int(1), crc: uint(2) });
+const recordHeader = new MessageType('Record', { type: int(1), crc: uint(2) });
 const recordMetadata = new MessageType('Metadata', { nodeId: uid(1), clusterId: uid(2) });
 const recordHardState = new MessageType('HardState', { term: uint(1), commit: uint(3) });
-const entryHead = new MessageType('Entry', { type: int(1), term: uint(2), index: uint(3) });
+const entryHeader = new MessageType('Entry', { type: int(1), term: uint(2), index: uint(3) });
 
-type State = {
+type ReadState = {
   readonly after: number;
   readonly entries: EtcdEntry[];
   metadata: MessageOf<typeof recordMetadata> | undefined;
@@ -46,13 +46,13 @@ type State = {
 export const recordType = { metadata: 1, entry: 2, state: 3, crc: 4, snapshot: 5 } as const;
 const lengthBytes = 8;
 const sectorBytes = 512;
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 /** Reads the entries after `afterIndex`. Throws EtcdDataError if the log is corrupt. */
-export async function readEtcdLog(folder: string, after: number): Promise<EtcdLog> {
-  const segments = await segmentsFrom(folder, after);
-  const state: State = {
-    after,
+export async function readEtcdLog(walDir: string, afterIndex: number): Promise<EtcdLog> {
+  const segments = await listSegmentsAfter(walDir, afterIndex);
+  const state: ReadState = {
+    after: afterIndex,
     entries: [],
     metadata: undefined,
     hardState: undefined,
@@ -60,7 +60,7 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   };
   let torn: EtcdLog['torn'];
   for (const segment of segments) {
-    const path = join(folder, segment.name);
+    const path = join(walDir, segment.name);
     torn = readSegment(
       await readMemberFile(path, advice),
       path,
@@ -72,15 +72,15 @@ export async function readEtcdLog(folder: string, after: number): Promise<EtcdLo
   if (metadata === undefined) {
     throw new EtcdDataError(
       'E_ETCD_DAMAGED',
-      `the log in ${folder} has no member metadata${advice}`,
+      `the log in ${walDir} has no member metadata${advice}`,
     );
   }
   const commit = hardState?.commit ?? 0;
-  const last = entries.at(-1)?.index ?? after;
-  if (commit > last) {
+  const lastIndex = entries.at(-1)?.index ?? afterIndex;
+  if (commit > lastIndex) {
     throw new EtcdDataError(
       'E_ETCD_DAMAGED',
-      `the log in ${folder} ends at entry ${last}, but entry ${commit} was committed${advice}`,
+      `the log in ${walDir} ends at entry ${lastIndex}, but entry ${commit} was committed${advice}`,
     );
   }
   return {
@@ -98,47 +98,53 @@ export const advice =
   '. Nothing was changed. Use the data directory of another member, or a backup';
 
 /** Lists the segments that hold the entries after `afterIndex`. */
-async function segmentsFrom(folder: string, after: number): Promise<readonly Segment[]> {
-  const all = (await readdir(folder)).sort().flatMap((name) => {
+async function listSegmentsAfter(walDir: string, afterIndex: number): Promise<readonly Segment[]> {
+  const allSegments = (await readdir(walDir)).sort().flatMap((name) => {
     const parsed = parseSegmentName(name);
     return parsed === undefined ? [] : [{ name, ...parsed }];
   });
-  const from = all.findLastIndex(({ firstIndex }) => firstIndex <= after + 1);
-  const segments = all.slice(Math.max(from, 0));
-  const hole = segments.findIndex(
+  const firstNeeded = allSegments.findLastIndex(({ firstIndex }) => firstIndex <= afterIndex + 1);
+  const segments = allSegments.slice(Math.max(firstNeeded, 0));
+  const gapIndex = segments.findIndex(
     ({ number }, i) => i > 0 && number !== (segments[i - 1]?.number ?? 0) + 1,
   );
-  if (from >= 0 && hole < 0) return segments;
-  const where = from < 0 ? `after entry ${after}` : `before ${segments[hole]?.name ?? ''}`;
+  if (firstNeeded >= 0 && gapIndex < 0) return segments;
+  const location =
+    firstNeeded < 0 ? `after entry ${afterIndex}` : `before ${segments[gapIndex]?.name ?? ''}`;
   throw new EtcdDataError(
     'E_ETCD_DAMAGED',
-    `a log file is missing in ${folder} ${where}${advice}`,
+    `a log file is missing in ${walDir} ${location}${advice}`,
     {
-      details: { isStartMissing: from < 0 },
+      details: { isStartMissing: firstNeeded < 0 },
     },
   );
 }
 
-function readSegment(bytes: Buffer, path: string, state: State, isLast: boolean): EtcdLog['torn'] {
+function readSegment(
+  bytes: Buffer,
+  path: string,
+  state: ReadState,
+  isLast: boolean,
+): EtcdLog['torn'] {
   let offset = 0;
   while (offset < bytes.length) {
-    const begin = offset + lengthBytes;
+    const start = offset + lengthBytes;
     const { length, padding } = readLength(bytes, offset);
     // The rest of the file is preallocated space.
-    if (length === 0 && begin <= bytes.length) return undefined;
-    const end = begin + length + padding;
+    if (length === 0 && start <= bytes.length) return undefined;
+    const end = start + length + padding;
     try {
       if (end > bytes.length) throw new Error('the record there is truncated');
-      applyRecord(bytes.subarray(begin, begin + length), state);
+      applyRecord(bytes.subarray(start, start + length), state);
     } catch (error) {
-      const isTorn = end > bytes.length || hasEmptySector(bytes, begin, end);
+      const isTorn = end > bytes.length || hasZeroedSector(bytes, start, end);
       if (isLast && isTorn) return { path, offset };
-      const last = state.entries.at(-1)?.index ?? state.after;
+      const lastIndex = state.entries.at(-1)?.index ?? state.after;
       throw new EtcdDataError(
         'E_ETCD_DAMAGED',
-        `${path} is damaged at offset ${offset}: ${reasonOf(error)}. Entries up to ${last} are ` +
+        `${path} is damaged at offset ${offset}: ${reasonOf(error)}. Entries up to ${lastIndex} are ` +
           `readable${advice}`,
-        { cause: error, details: { path, offset, lastReadableIndex: last } },
+        { cause: error, details: { path, offset, lastReadableIndex: lastIndex } },
       );
     }
     offset = end;
@@ -155,23 +161,23 @@ function readLength(
   offset: number,
 ): { readonly length: number; readonly padding: number } {
   if (offset + lengthBytes > bytes.length) return { length: 0, padding: 0 };
-  const top = bytes.readUInt8(offset + 7);
+  const topByte = bytes.readUInt8(offset + 7);
   const length = bytes.readUIntLE(offset, 6) + bytes.readUInt8(offset + 6) * 2 ** 48;
-  return { length, padding: top < 0x80 ? 0 : top & 7 };
+  return { length, padding: topByte < 0x80 ? 0 : topByte & 7 };
 }
 
-function applyRecord(record: Buffer, state: State): void {
-  const { type, crc: wanted } = recordHead.decode(record);
+function applyRecord(record: Buffer, state: ReadState): void {
+  const { type, crc: expectedCrc } = recordHeader.decode(record);
   if (type === recordType.crc) {
     // Each segment starts with a CRC record that holds the final checksum of the previous segment.
-    if (state.crc !== 0 && wanted !== state.crc)
+    if (state.crc !== 0 && expectedCrc !== state.crc)
       throw new Error('it does not continue the previous log file');
-    state.crc = wanted;
+    state.crc = expectedCrc;
     return;
   }
-  const data = partsOf(record).get(3) ?? nothing;
+  const data = partsOf(record).get(3) ?? emptyBuffer;
   const crc = extendCrc32c(state.crc, data);
-  if (crc !== wanted) throw new Error('the checksum does not match');
+  if (crc !== expectedCrc) throw new Error('the checksum does not match');
   if (type === recordType.entry) addEntry(data, state);
   else if (type === recordType.state) state.hardState = recordHardState.decode(data);
   else if (type === recordType.metadata) state.metadata = recordMetadata.decode(data);
@@ -180,21 +186,21 @@ function applyRecord(record: Buffer, state: State): void {
 }
 
 /** Appends an entry, replacing any entries from its index on, which an earlier leader wrote. */
-function addEntry(entry: Buffer, state: State): void {
-  const { type, term, index } = entryHead.decode(entry);
-  const place = index - state.after - 1;
-  if (place < 0) return;
-  if (place > state.entries.length) throw new Error(`entries before ${index} are missing`);
-  state.entries.length = place;
-  state.entries.push({ index, term, type, data: partsOf(entry).get(4) ?? nothing });
+function addEntry(entry: Buffer, state: ReadState): void {
+  const { type, term, index } = entryHeader.decode(entry);
+  const position = index - state.after - 1;
+  if (position < 0) return;
+  if (position > state.entries.length) throw new Error(`entries before ${index} are missing`);
+  state.entries.length = position;
+  state.entries.push({ index, term, type, data: partsOf(entry).get(4) ?? emptyBuffer });
 }
 
 /** Detects a torn write. A crash leaves entire sectors unwritten, and those contain only zeros. */
-function hasEmptySector(bytes: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to;) {
-    const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
-    if (bytes.subarray(at, end).every((byte) => byte === 0)) return true;
-    at = end;
+function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
+  for (let offset = from; offset < to;) {
+    const end = Math.min(to, offset - (offset % sectorBytes) + sectorBytes);
+    if (bytes.subarray(offset, end).every((byte) => byte === 0)) return true;
+    offset = end;
   }
   return false;
 }

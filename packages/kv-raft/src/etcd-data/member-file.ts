@@ -14,7 +14,7 @@ export async function readMemberFile(path: string, advice = ''): Promise<Buffer>
     return await readLimited(path, bytesMax);
   } catch (error) {
     if (!(error instanceof TooLargeError)) throw error;
-    const text = `${path} is ${error.message}${advice}`;
-    throw new EtcdDataError('E_ETCD_DAMAGED', text, { cause: error, details: { path } });
+    const message = `${path} is ${error.message}${advice}`;
+    throw new EtcdDataError('E_ETCD_DAMAGED', message, { cause: error, details: { path } });
   }
 }

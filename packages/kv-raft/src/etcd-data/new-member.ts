@@ -26,11 +26,11 @@ export async function createFromEtcd(
   { peerUrls, token }: { readonly peerUrls: readonly string[]; readonly token: string },
 ): Promise<Identity> {
   const urls = ownMember(data)?.peerUrls ?? peerUrls;
-  const node = memberId(urls, token);
-  const identity = { memberId: node, clusterId: clusterId([node]) };
-  becomeOnlyMember(data, node, urls);
+  const nodeId = memberId(urls, token);
+  const identity = { memberId: nodeId, clusterId: clusterId([nodeId]) };
+  replaceMembers(data, nodeId, urls);
   const [index, term] = [Math.max(1, data.index), Math.max(1, data.term)];
-  const meta = { index, term, voters: [node] };
+  const meta = { index, term, voters: [nodeId] };
   await beginWith(options, { identity, meta, store: data.state.store, v3: data.v3 });
   return identity;
 }
@@ -56,33 +56,34 @@ export function snapshotOf({
   store,
   v3,
 }: Omit<FirstContent, 'identity'>): Iterable<Uint8Array> {
-  const more = v3 === undefined ? [] : [{ tag: 'v3' as const, source: v3.beginSnapshot() }];
+  const extraSections =
+    v3 === undefined ? [] : [{ tag: 'v3' as const, source: v3.beginSnapshot() }];
   const state = { index: meta.index, sessions: [] };
-  return chunksOf(beginStateSnapshot(state, store.beginSnapshot(), more));
+  return drainSnapshot(beginStateSnapshot(state, store.beginSnapshot(), extraSections));
 }
 
 /** Builds the membership change that adds an initial member. */
-export function joined(node: string, peerUrls: readonly string[]): MembershipChange {
+export function joined(nodeId: string, peerUrls: readonly string[]): MembershipChange {
   const context = encodeChangeContext({ peerUrls, session: 0, sequence: 0 });
-  return { kind: 'add', node, context };
+  return { kind: 'add', node: nodeId, context };
 }
 
 /** Returns the member that owned the data directory, or undefined for a backup. */
-export function ownMember({ members, memberId: own }: EtcdData): Member | undefined {
-  return members.find(({ id }) => id === own);
+export function ownMember({ members, memberId: localId }: EtcdData): Member | undefined {
+  return members.find(({ id }) => id === localId);
 }
 
-function becomeOnlyMember(
+function replaceMembers(
   { state, members }: EtcdData,
-  node: string,
+  nodeId: string,
   urls: readonly string[],
 ): void {
   for (const { id } of members) state.members.applyChange({ ...joined(id, []), kind: 'remove' });
-  state.members.applyChange(joined(node, urls));
+  state.members.applyChange(joined(nodeId, urls));
   state.store.apply(clusterVersionCommand(clusterVersion));
 }
 
-function* chunksOf(snapshot: SnapshotInProgress): Generator<Uint8Array> {
+function* drainSnapshot(snapshot: SnapshotInProgress): Generator<Uint8Array> {
   for (;;) {
     const chunk = snapshot.next(chunkBytes);
     if (chunk === undefined) return;

@@ -9,13 +9,13 @@ import type { MemberFolders } from '../disk/data-dir.js';
 const firstRecord = { lengthMost: 8, offset: 8, bytes: Buffer.from([0x08, 0x04, 0x10]) } as const;
 
 export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
-  const folder = walDir ?? join(dataDir, 'member', 'wal');
+  const logDir = walDir ?? join(dataDir, 'member', 'wal');
   if (!existsSync(join(dataDir, 'member'))) return false;
   try {
-    const first = readdirSync(folder)
+    const firstSegment = readdirSync(logDir)
       .sort()
       .find((name) => parseSegmentName(name) !== undefined);
-    return first !== undefined && beginsLikeEtcd(join(folder, first));
+    return firstSegment !== undefined && hasEtcdWalPrefix(join(logDir, firstSegment));
   } catch {
     // The error is reported later, when the directory is opened.
     return false;
@@ -27,18 +27,21 @@ export function isEtcdData({ dataDir, walDir }: MemberFolders): boolean {
  * originals, which are left unchanged.
  */
 export function besideEtcd({ dataDir, walDir }: MemberFolders): MemberFolders {
-  const beside = (path: string): string => `${resolve(path)}.corral`;
-  return { dataDir: beside(dataDir), walDir: walDir === undefined ? undefined : beside(walDir) };
+  const siblingPath = (path: string): string => `${resolve(path)}.corral`;
+  return {
+    dataDir: siblingPath(dataDir),
+    walDir: walDir === undefined ? undefined : siblingPath(walDir),
+  };
 }
 
-function beginsLikeEtcd(path: string): boolean {
-  const { lengthMost, offset, bytes } = firstRecord;
-  const begin = Buffer.alloc(offset + bytes.length);
-  const file = openSync(path, 'r');
+function hasEtcdWalPrefix(path: string): boolean {
+  const { lengthMost: lengthMax, offset, bytes } = firstRecord;
+  const prefix = Buffer.alloc(offset + bytes.length);
+  const fd = openSync(path, 'r');
   try {
-    readSync(file, begin, 0, begin.length, 0);
+    readSync(fd, prefix, 0, prefix.length, 0);
   } finally {
-    closeSync(file);
+    closeSync(fd);
   }
-  return begin.readUInt8() <= lengthMost && begin.subarray(offset).equals(bytes);
+  return prefix.readUInt8() <= lengthMax && prefix.subarray(offset).equals(bytes);
 }

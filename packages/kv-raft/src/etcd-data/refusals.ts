@@ -17,9 +17,9 @@ import type { EtcdData } from './state.js';
 
 /** Returns instructions for importing the data into a different location. */
 export function elsewhere({ dataDir, walDir }: MemberFolders): string {
-  const wal = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
+  const walFlag = walDir === undefined ? '' : ` --wal-dir ${walDir}`;
   return (
-    `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${wal} ` +
+    `copy it to another location: run "etcd2 backup --data-dir ${dataDir}${walFlag} ` +
     '--backup-dir DIR", then start with --data-dir DIR, and add --force-new-cluster for ' +
     'the first start only'
   );
@@ -29,54 +29,54 @@ export function elsewhere({ dataDir, walDir }: MemberFolders): string {
  * Rejects a directory that is a mount point, such as a volume. Its sibling would be on another file
  * system, which may not be persistent.
  */
-export function refuseOtherDisk(folders: MemberFolders): void {
-  for (const path of [folders.dataDir, folders.walDir]) {
+export function refuseOtherDisk(dirs: MemberFolders): void {
+  for (const path of [dirs.dataDir, dirs.walDir]) {
     if (path === undefined) continue;
     if (statSync(path).dev === statSync(dirname(resolve(path))).dev) continue;
     throw new EtcdDataError(
       'E_ETCD_PLACE',
       `${path} contains data of a real etcd, which would be imported into ` +
         `${resolve(path)}.corral, but that path is on another file system. To migrate the ` +
-        `data, ${elsewhere(folders)}`,
+        `data, ${elsewhere(dirs)}`,
       { details: { path } },
     );
   }
 }
 
 /** If etcd kept running, both servers would accept writes, and etcd's would be missing from the import. */
-export function refuseRunning(folders: MemberFolders): void {
-  if (!isInUse(memberFolders(folders).wal)) return;
+export function refuseRunning(dirs: MemberFolders): void {
+  if (!isWalLocked(memberFolders(dirs).wal)) return;
   throw new EtcdDataError(
     'E_ETCD_RUNNING',
-    `a real etcd is using ${folders.dataDir}: its log is locked. Stop it first; its data ` +
+    `a real etcd is using ${dirs.dataDir}: its log is locked. Stop it first; its data ` +
       'will not be modified',
-    { details: { dataDir: folders.dataDir } },
+    { details: { dataDir: dirs.dataDir } },
   );
 }
 
 /** Rejects backups and data from a multi-member cluster, where each member would start a separate cluster. */
 export function refuseMembers(dataDir: string, data: EtcdData): void {
-  const own = ownMember(data);
-  const others = data.members
-    .filter((member) => member !== own)
+  const localMember = ownMember(data);
+  const otherMembers = data.members
+    .filter((member) => member !== localMember)
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  if (own !== undefined && others.length === 0) return;
-  const etcd = `a real ${nameOf(data)}`;
-  const once = 'start once with --force-new-cluster';
-  if (own === undefined) {
-    const text = `${dataDir} is a backup of ${etcd}, or its member was removed from its cluster`;
+  if (localMember !== undefined && otherMembers.length === 0) return;
+  const etcdName = `a real ${nameOf(data)}`;
+  const forceAdvice = 'start once with --force-new-cluster';
+  if (localMember === undefined) {
+    const problem = `${dataDir} is a backup of ${etcdName}, or its member was removed from its cluster`;
     throw new EtcdDataError(
       'E_ETCD_MEMBERS',
-      `${text}. To create a one-member cluster from it, ${once}`,
+      `${problem}. To create a one-member cluster from it, ${forceAdvice}`,
     );
   }
-  const commands = others.map(({ id, name, peerUrls }) => {
+  const commands = otherMembers.map(({ id, name, peerUrls }) => {
     return `"etcdctl member add ${name === '' ? id : name} ${peerUrls.join(',')}"`;
   });
   throw new EtcdDataError(
     'E_ETCD_MEMBERS',
-    `${dataDir} belongs to one of ${data.members.length} members of ${etcd}, and each ` +
-      `member would create a separate cluster. To migrate, stop all members, and ${once} ` +
+    `${dataDir} belongs to one of ${data.members.length} members of ${etcdName}, and each ` +
+      `member would create a separate cluster. To migrate, stop all members, and ${forceAdvice} ` +
       'on the directory of a member that was up to date. Then, for each other member, run ' +
       `${commands.join(' or ')} and start the member with a new data directory and the ` +
       'settings that the command prints',
@@ -96,7 +96,7 @@ export type TakenOver = {
 };
 
 export function takenOver(from: MemberFolders, { memberId, index, v3 }: EtcdData): TakenOver {
-  const changedAt = lastChange(memberFolders(from).wal);
+  const changedAt = lastWalMtime(memberFolders(from).wal);
   return { memberId, index, changedAt, hasV3: v3 !== undefined };
 }
 
@@ -104,13 +104,13 @@ export function takenOver(from: MemberFolders, { memberId, index, v3 }: EtcdData
 export async function refuseChanged(
   from: MemberFolders,
   dataDir: string,
-  taken: TakenOver,
+  record: TakenOver,
   logger: Logger,
 ): Promise<void> {
-  if (lastChange(memberFolders(from).wal) === taken.changedAt) return;
+  if (lastWalMtime(memberFolders(from).wal) === record.changedAt) return;
   let change: string | undefined;
   try {
-    change = await changeSince(from, taken);
+    change = await describeChangesSince(from, record);
   } catch (error) {
     // The user may delete the original directory after the import.
     if (systemErrorCode(error) === 'ENOENT') return;
@@ -131,61 +131,64 @@ export async function refuseChanged(
   );
 }
 
-async function changeSince(from: MemberFolders, taken: TakenOver): Promise<string | undefined> {
+async function describeChangesSince(
+  from: MemberFolders,
+  record: TakenOver,
+): Promise<string | undefined> {
   const laterWrites = 'later writes of a real etcd';
   try {
-    const { memberId, entries } = await readEtcdLog(memberFolders(from).wal, taken.index);
-    if (memberId !== taken.memberId) return 'keys of another real etcd';
+    const { memberId, entries } = await readEtcdLog(memberFolders(from).wal, record.index);
+    if (memberId !== record.memberId) return 'keys of another real etcd';
     const writes = entries.filter(({ type, data }) => {
       const request = type === 0 ? readEtcdRequest(data) : undefined;
       if (request === undefined) return false;
       return 'path' in request
         ? !request.path.startsWith('/0/')
-        : request.kind === 'v3' && taken.hasV3 === true;
+        : request.kind === 'v3' && record.hasV3 === true;
     });
     return writes.length === 0 ? undefined : `${writes.length} ${laterWrites}`;
   } catch (error) {
-    if (hasFilesBehind(from, taken.index)) return laterWrites;
+    if (hasFilesAfter(from, record.index)) return laterWrites;
     throw error;
   }
 }
 
 /** etcd eventually purges the start of its log. The file names then still show whether it advanced past `index`. */
-function hasFilesBehind(from: MemberFolders, index: number): boolean {
+function hasFilesAfter(from: MemberFolders, index: number): boolean {
   const { wal, snap } = memberFolders(from);
   return (
-    namesIn(wal).some((name) => (parseSegmentName(name)?.firstIndex ?? 0) > index + 1) ||
-    namesIn(snap).some((name) => (parseSnapshotName(name)?.index ?? 0) > index)
+    listDirOrEmpty(wal).some((name) => (parseSegmentName(name)?.firstIndex ?? 0) > index + 1) ||
+    listDirOrEmpty(snap).some((name) => (parseSnapshotName(name)?.index ?? 0) > index)
   );
 }
 
-function namesIn(folder: string): readonly string[] {
+function listDirOrEmpty(dir: string): readonly string[] {
   try {
-    return readdirSync(folder);
+    return readdirSync(dir);
   } catch {
     return [];
   }
 }
 
 /** Returns undefined if there is no log. */
-function lastChange(walFolder: string): number | undefined {
+function lastWalMtime(walDir: string): number | undefined {
   try {
-    const newest = logFiles(walFolder).at(-1);
+    const newest = listWalFiles(walDir).at(-1);
     return newest === undefined ? undefined : statSync(newest).mtimeMs;
   } catch {
     return undefined;
   }
 }
 
-function logFiles(walFolder: string): readonly string[] {
-  const names = readdirSync(walFolder).filter((name) => parseSegmentName(name) !== undefined);
-  return names.sort().map((name) => join(walFolder, name));
+function listWalFiles(walDir: string): readonly string[] {
+  const names = readdirSync(walDir).filter((name) => parseSegmentName(name) !== undefined);
+  return names.sort().map((name) => join(walDir, name));
 }
 
 /** A running etcd holds locks on its WAL files. */
-function isInUse(walFolder: string): boolean {
+function isWalLocked(walDir: string): boolean {
   try {
-    return logFiles(walFolder).some(isLocked);
+    return listWalFiles(walDir).some(isLocked);
   } catch {
     return false;
   }

@@ -23,7 +23,7 @@ const v2Request = new MessageType('Request', {
   time: id(15),
   refresh: bool(17),
 });
-const methods: readonly string[] = ['POST', 'PUT', 'DELETE', 'QGET', 'SYNC'];
+const v2Methods: readonly string[] = ['POST', 'PUT', 'DELETE', 'QGET', 'SYNC'];
 
 /** Since 3.5, etcd has dedicated requests for the cluster data that 2.0 to 3.4 set under "/0" in the v2 store. */
 const clusterFields = { setVersion: 1300, publish: 1301 } as const;
@@ -50,33 +50,33 @@ const knownFields = [
 export function readEtcdRequest(data: Buffer): EtcdRequest {
   // A new leader appends an empty entry.
   if (data.length === 0) return undefined;
-  const parts = partsOf(data);
+  const fields = partsOf(data);
   // Field 2 is either a v2 method name or an embedded v2 request. No method name is a valid encoded
   // request.
-  const second = parts.get(2);
-  if (second !== undefined) {
-    const isMethod = methods.includes(second.toString('latin1'));
-    return toCommand(v2Request.decode(isMethod ? data : second));
+  const field2 = fields.get(2);
+  if (field2 !== undefined) {
+    const isMethod = v2Methods.includes(field2.toString('latin1'));
+    return toCommand(v2Request.decode(isMethod ? data : field2));
   }
-  const newer = [...parts.keys()].find(
+  const unknownField = [...fields.keys()].find(
     (field) => !knownFields.some(([first, last]) => field >= first && field <= last),
   );
-  if (newer !== undefined) {
+  if (unknownField !== undefined) {
     throw new EtcdDataError(
       'E_ETCD_VERSION',
-      `it contains requests from a newer version of etcd (${newer})`,
+      `it contains requests from a newer version of etcd (${unknownField})`,
     );
   }
-  return clusterCommand(parts) ?? { kind: 'v3' };
+  return toClusterCommand(fields) ?? { kind: 'v3' };
 }
 
-function clusterCommand(parts: ReadonlyMap<number, Buffer>): Command | undefined {
-  const version = parts.get(clusterFields.setVersion);
+function toClusterCommand(fields: ReadonlyMap<number, Buffer>): Command | undefined {
+  const version = fields.get(clusterFields.setVersion);
   if (version !== undefined) return clusterVersionCommand(setVersion.decode(version).version);
-  const published = parts.get(clusterFields.publish);
+  const published = fields.get(clusterFields.publish);
   if (published === undefined) return undefined;
-  const { memberId, attributes: about } = publish.decode(published);
-  const { name = '', clientUrls = [] } = about ?? {};
+  const { memberId, attributes: memberAttributes } = publish.decode(published);
+  const { name = '', clientUrls = [] } = memberAttributes ?? {};
   return publishCommand({
     id: memberId.toString(16),
     name,
@@ -90,21 +90,21 @@ function toCommand(request: MessageOf<typeof v2Request>): Command | undefined {
   const { method, path, value, dir, recursive, prevIndex, refresh } = request;
   const prevExist = request.prevExist.at(-1);
   const prevValue = request.prevValue || undefined;
-  const compares = prevValue !== undefined || prevIndex !== 0;
-  const content = { path, value, dir, expiration: epochMs(request.expiration), refresh };
-  const fresh = { ...content, value: dir ? '' : value };
+  const isConditional = prevValue !== undefined || prevIndex !== 0;
+  const content = { path, value, dir, expiration: toEpochMs(request.expiration), refresh };
+  const newNode = { ...content, value: dir ? '' : value };
   switch (method) {
     case 'POST':
-      return { kind: 'create', ...fresh, unique: true };
+      return { kind: 'create', ...newNode, unique: true };
     case 'PUT':
-      if (prevExist === false) return { kind: 'create', ...fresh, unique: false };
-      if (compares) return { kind: 'compareAndSwap', ...content, prevValue, prevIndex };
-      return prevExist === true ? { kind: 'update', ...content } : { kind: 'set', ...fresh };
+      if (prevExist === false) return { kind: 'create', ...newNode, unique: false };
+      if (isConditional) return { kind: 'compareAndSwap', ...content, prevValue, prevIndex };
+      return prevExist === true ? { kind: 'update', ...content } : { kind: 'set', ...newNode };
     case 'DELETE':
-      if (compares) return { kind: 'compareAndDelete', path, prevValue, prevIndex };
+      if (isConditional) return { kind: 'compareAndDelete', path, prevValue, prevIndex };
       return { kind: 'delete', path, dir, recursive };
     case 'SYNC':
-      return { kind: 'expire', now: epochMs(request.time) ?? 0 };
+      return { kind: 'expire', now: toEpochMs(request.time) ?? 0 };
     case 'QGET':
       return undefined;
     default:
@@ -113,6 +113,6 @@ function toCommand(request: MessageOf<typeof v2Request>): Command | undefined {
 }
 
 /** etcd stores times in nanoseconds, with 0 meaning unset. */
-function epochMs(nanoseconds: bigint): number | undefined {
+function toEpochMs(nanoseconds: bigint): number | undefined {
   return nanoseconds === 0n ? undefined : Number(nanoseconds) / 1e6;
 }

@@ -12,9 +12,9 @@ import {
 import { parseInitialCluster, parseUrls } from '@corral/server-kit';
 import { restoreSnapshot } from './restore.js';
 
-const bump = 'bump-revision';
-const names = [
-  bump,
+const bumpFlag = 'bump-revision';
+const valueFlags = [
+  bumpFlag,
   'data-dir',
   'initial-advertise-peer-urls',
   'initial-cluster',
@@ -22,50 +22,51 @@ const names = [
   'name',
   'wal-dir',
 ];
-const compacted = 'mark-compacted';
-const skipHash = 'skip-hash-check';
+const markCompactedFlag = 'mark-compacted';
+const skipHashFlag = 'skip-hash-check';
 
 /** Returns the exit code: 0 on success, 1 if the restore failed, 2 for a usage error. */
 export async function runRestore(
-  words: readonly string[],
+  args: readonly string[],
   stderr: (text: string) => void,
 ): Promise<number> {
-  const known = new Map(names.map((name) => [name, { boolean: false }]));
-  for (const name of [compacted, skipHash]) known.set(name, { boolean: true });
-  const read = parseGoFlags(words, known);
-  const [path, extra] = read.ok ? read.flags.rest : [];
-  if (!read.ok || path === undefined || extra !== undefined) {
-    const why = read.ok
+  const flagSpecs = new Map(valueFlags.map((name) => [name, { boolean: false }]));
+  for (const name of [markCompactedFlag, skipHashFlag]) flagSpecs.set(name, { boolean: true });
+  const parsed = parseGoFlags(args, flagSpecs);
+  const [path, extraArg] = parsed.ok ? parsed.flags.rest : [];
+  if (!parsed.ok || path === undefined || extraArg !== undefined) {
+    const reason = parsed.ok
       ? 'specify exactly one snapshot or data directory'
-      : goFlagsMessage(read.problem);
-    const switches = [compacted, skipHash].map((name) => `--${name}`);
-    const usage = [...names.map((name) => `--${name} VALUE`), ...switches].join('] [');
-    stderr(`${why}\nusage: etcd2 restore [${usage}] FILE|DIR\n`);
+      : goFlagsMessage(parsed.problem);
+    const switches = [markCompactedFlag, skipHashFlag].map((name) => `--${name}`);
+    const usage = [...valueFlags.map((name) => `--${name} VALUE`), ...switches].join('] [');
+    stderr(`${reason}\nusage: etcd2 restore [${usage}] FILE|DIR\n`);
     return 2;
   }
-  const { values } = read.flags;
-  const isOn = (flag: string): boolean => parseGoBoolean(values.get(flag) ?? '') === true;
-  const bumpBy = values.get(bump) ?? '0';
-  const problem = problemOfBump(bumpBy, isOn(compacted));
+  const { values } = parsed.flags;
+  const isEnabled = (flag: string): boolean => parseGoBoolean(values.get(flag) ?? '') === true;
+  const bumpBy = values.get(bumpFlag) ?? '0';
+  const problem = validateBump(bumpBy, isEnabled(markCompactedFlag));
   if (problem !== undefined) {
     stderr(`${problem}\n`);
     return 2;
   }
-  const value = (flag: string): string | undefined => values.get(flag) || undefined;
+  const flagValue = (flag: string): string | undefined => values.get(flag) || undefined;
   try {
-    const name = value('name') ?? 'default';
-    const peerUrls = parseUrls(value('initial-advertise-peer-urls') ?? 'http://localhost:2380');
-    const cluster = value('initial-cluster') ?? peerUrls.map((url) => `${name}=${url}`).join(',');
+    const name = flagValue('name') ?? 'default';
+    const peerUrls = parseUrls(flagValue('initial-advertise-peer-urls') ?? 'http://localhost:2380');
+    const cluster =
+      flagValue('initial-cluster') ?? peerUrls.map((url) => `${name}=${url}`).join(',');
     await restoreSnapshot({
       path,
-      skipsHash: isOn(skipHash),
+      skipsHash: isEnabled(skipHashFlag),
       bumpRevision: Number(bumpBy),
       config: {
         name,
-        dataDir: value('data-dir') ?? `${name}.etcd`,
-        walDir: value('wal-dir'),
+        dataDir: flagValue('data-dir') ?? `${name}.etcd`,
+        walDir: flagValue('wal-dir'),
         initialCluster: parseInitialCluster(cluster),
-        initialClusterToken: value('initial-cluster-token') ?? 'etcd-cluster',
+        initialClusterToken: flagValue('initial-cluster-token') ?? 'etcd-cluster',
         initialAdvertisePeerUrls: peerUrls,
       },
       clock: systemClock,
@@ -75,8 +76,8 @@ export async function runRestore(
     return 0;
   } catch (error) {
     const isMissing = systemErrorCode(error) === 'ENOENT';
-    const why = isMissing ? `open ${path}: no such file or directory` : errorMessage(error);
-    stderr(`Error: ${why}\n`);
+    const reason = isMissing ? `open ${path}: no such file or directory` : errorMessage(error);
+    stderr(`Error: ${reason}\n`);
     return 1;
   }
 }
@@ -85,14 +86,14 @@ export async function runRestore(
  * As in etcd, --bump-revision and --mark-compacted must be used together, because the skipped
  * revisions cannot be read.
  */
-function problemOfBump(text: string, isCompacted: boolean): string | undefined {
-  const most = 2 ** 52;
-  if (!/^\d+$/.test(text) || Number(text) > most) {
-    return `invalid value "${text}" for --${bump}: must be a number from 0 to ${most}`;
+function validateBump(text: string, isCompacted: boolean): string | undefined {
+  const max = 2 ** 52;
+  if (!/^\d+$/.test(text) || Number(text) > max) {
+    return `invalid value "${text}" for --${bumpFlag}: must be a number from 0 to ${max}`;
   }
   if (Number(text) > 0 === isCompacted) return undefined;
   return isCompacted
-    ? `--${compacted} needs --${bump} N: the number to add to the revision, such as 1000000000`
-    : `--${bump} needs --${compacted}: watches from the old cluster are canceled only if ` +
+    ? `--${markCompactedFlag} needs --${bumpFlag} N: the number to add to the revision, such as 1000000000`
+    : `--${bumpFlag} needs --${markCompactedFlag}: watches from the old cluster are canceled only if ` +
         'the earlier revisions are compacted';
 }

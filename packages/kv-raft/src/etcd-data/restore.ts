@@ -39,48 +39,48 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Identity
   const { path, skipsHash, bumpRevision = 0, config, clock, logger, pid } = options;
   const { dataDir, walDir, initialCluster, initialClusterToken } = config;
   const plan = planNewCluster(config, initialCluster, initialClusterToken);
-  refuseUsed('data-dir', dataDir);
-  if (walDir !== undefined) refuseUsed('wal-dir', walDir);
-  if (!skipsHash) refuseWithoutHash(path);
+  requireEmptyDir('data-dir', dataDir);
+  if (walDir !== undefined) requireEmptyDir('wal-dir', walDir);
+  if (!skipsHash) requireHash(path);
   const data = await readInitialData(path, { skipsHash, bumpRevision, clock, logger });
   const content = contentFor(data, plan);
 
-  const isNew = [dataDir, walDir].filter((one) => one !== undefined && !existsSync(one));
-  const folders = { dataDir, walDir, clock, logger, pid };
-  const claim = await holdDataDir(folders);
+  const newDirs = [dataDir, walDir].filter((dir) => dir !== undefined && !existsSync(dir));
+  const diskOptions = { dataDir, walDir, clock, logger, pid };
+  const lock = await holdDataDir(diskOptions);
   try {
     // A concurrent restore may have finished first.
-    if (inspectDataDir(dataDir).content !== 'empty') throw usedError('data-dir', dataDir);
-    await beginWith(folders, content).catch((error: unknown) => {
+    if (inspectDataDir(dataDir).content !== 'empty') throw dirExistsError('data-dir', dataDir);
+    await beginWith(diskOptions, content).catch((error: unknown) => {
       rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
-      for (const folder of isNew) rmSync(folder ?? '', { recursive: true, force: true });
+      for (const dir of newDirs) rmSync(dir ?? '', { recursive: true, force: true });
       throw error;
     });
   } finally {
-    claim.release();
+    lock.release();
   }
   const revision = data.v3?.store.revision;
   logger.info('restored snapshot', { path, dataDir, walDir, revision, ...content.identity });
   return content.identity;
 }
 
-function refuseUsed(flag: string, folder: string): void {
-  if (!existsSync(folder)) return;
-  if (statSync(folder).isDirectory() && readdirSync(folder).length === 0) return;
-  throw usedError(flag, folder);
+function requireEmptyDir(flag: string, dir: string): void {
+  if (!existsSync(dir)) return;
+  if (statSync(dir).isDirectory() && readdirSync(dir).length === 0) return;
+  throw dirExistsError(flag, dir);
 }
 
-function usedError(flag: string, folder: string): EtcdDataError {
+function dirExistsError(flag: string, dir: string): EtcdDataError {
   return new EtcdDataError(
     'E_ETCD_PLACE',
-    `${flag} "${folder}" exists. Use --${flag} to specify a new directory`,
-    { details: { folder } },
+    `${flag} "${dir}" exists. Use --${flag} to specify a new directory`,
+    { details: { folder: dir } },
   );
 }
 
-function refuseWithoutHash(path: string): void {
-  const found = statSync(path);
-  if (found.isDirectory() || found.size % sectorBytes === hashBytes) return;
+function requireHash(path: string): void {
+  const stats = statSync(path);
+  if (stats.isDirectory() || stats.size % sectorBytes === hashBytes) return;
   throw new EtcdDataError(
     'E_ETCD_DAMAGED',
     `snapshot missing hash but --skip-hash-check=false: ${path} is truncated or is not a ` +

@@ -17,36 +17,39 @@ export type EtcdSnapshot = {
 
 /** Returns undefined if there is no snapshot. Like etcd, skips corrupt snapshots. */
 export async function newestEtcdSnapshot(
-  folder: string,
+  snapDir: string,
   logger: Logger,
 ): Promise<EtcdSnapshot | undefined> {
-  const names = (await readdir(folder)).filter((name) => parseSnapshotName(name) !== undefined);
+  const names = (await readdir(snapDir)).filter((name) => parseSnapshotName(name) !== undefined);
   for (const name of names.sort().reverse()) {
-    const path = join(folder, name);
+    const path = join(snapDir, name);
     try {
       return readSnapshot(await readMemberFile(path));
     } catch (error) {
       // The file is too large rather than corrupt. Falling back to an older snapshot would only
       // cause a misleading error about the log.
       if (error instanceof EtcdDataError) throw error;
-      const text = 'an etcd snapshot is damaged; trying the previous one';
-      logger.warn(text, { path, error: reasonOf(error) });
+      const message = 'an etcd snapshot is damaged; trying the previous one';
+      logger.warn(message, { path, error: reasonOf(error) });
     }
   }
   return undefined;
 }
 
-const fileHead = new MessageType('Snapshot', { crc: uint(1) });
-const place = new MessageType('SnapshotMetadata', { index: uint(2), term: uint(3) });
-const snapshot = new MessageType('Snapshot', { data: text(1), metadata: inner(2, () => place) });
+const fileHeader = new MessageType('Snapshot', { crc: uint(1) });
+const snapshotMetadata = new MessageType('SnapshotMetadata', { index: uint(2), term: uint(3) });
+const snapshot = new MessageType('Snapshot', {
+  data: text(1),
+  metadata: inner(2, () => snapshotMetadata),
+});
 
 function readSnapshot(bytes: Buffer): EtcdSnapshot {
   const content = partsOf(bytes).get(2);
   if (content === undefined) throw new Error('it is empty');
-  if (extendCrc32c(0, content) !== fileHead.decode(bytes).crc) {
+  if (extendCrc32c(0, content) !== fileHeader.decode(bytes).crc) {
     throw new Error('the checksum does not match');
   }
-  const { data, metadata = place.decode(Buffer.alloc(0)) } = snapshot.decode(content);
+  const { data, metadata = snapshotMetadata.decode(Buffer.alloc(0)) } = snapshot.decode(content);
   return { ...metadata, content: readStore(data) };
 }
 
@@ -91,54 +94,62 @@ function readStore(text: string): PlainContent {
   const store = JSON.parse(text) as StoreJson;
   return {
     index: store.CurrentIndex,
-    nodes: [...nodesFrom(store.Root)],
-    events: eventsOf(store.WatcherHub?.EventHistory?.Queue),
+    nodes: [...walkNodes(store.Root)],
+    events: toEvents(store.WatcherHub?.EventHistory?.Queue),
     counters: store.Stats ?? {},
   };
 }
 
 /** Yields each directory before its children. */
-function* nodesFrom(root: NodeJson): Generator<PlainNode> {
-  const waiting = [root];
-  for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
+function* walkNodes(root: NodeJson): Generator<PlainNode> {
+  const stack = [root];
+  for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
     yield {
       path: node.Path,
       value: node.Children === null ? node.Value : undefined,
       createdIndex: node.CreatedIndex,
       modifiedIndex: node.ModifiedIndex,
-      expiration: epochMs(node.ExpireTime),
+      expiration: parseGoTime(node.ExpireTime),
     };
-    for (const child of Object.values(node.Children ?? {})) waiting.push(child);
+    for (const child of Object.values(node.Children ?? {})) stack.push(child);
   }
 }
 
-function eventsOf(queue: QueueJson | undefined): readonly Event[] {
+function toEvents(queue: QueueJson | undefined): readonly Event[] {
   if (queue === undefined) return [];
   const { Events: ring, Size: size, Front: front, Capacity: capacity } = queue;
   return Array.from({ length: size }, (_, i) => ring[(front + i) % capacity]).flatMap((event) =>
-    event === null || event === undefined ? [] : [eventOf(event)],
+    event === null || event === undefined ? [] : [toEvent(event)],
   );
 }
 
-function eventOf({ action, node, prevNode, refresh = false }: EventJson): Event {
+function toEvent({ action, node, prevNode, refresh = false }: EventJson): Event {
   return {
     action,
-    node: viewOf(node),
-    prevNode: prevNode === undefined ? undefined : viewOf(prevNode),
+    node: toNodeView(node),
+    prevNode: prevNode === undefined ? undefined : toNodeView(prevNode),
     storeIndex: node.modifiedIndex,
     refresh,
     created: action === 'create' || (action === 'set' && prevNode === undefined),
   };
 }
 
-function viewOf(view: ViewJson): NodeView {
+function toNodeView(view: ViewJson): NodeView {
   const { key, value, dir = false, expiration, modifiedIndex, createdIndex } = view;
-  const expires = expiration === undefined ? undefined : epochMs(expiration);
-  return { key, value, dir, expiration: expires, nodes: undefined, modifiedIndex, createdIndex };
+  const expirationMs = expiration === undefined ? undefined : parseGoTime(expiration);
+  return {
+    key,
+    value,
+    dir,
+    expiration: expirationMs,
+    nodes: undefined,
+    modifiedIndex,
+    createdIndex,
+  };
 }
 
 /** Parses a Go timestamp to epoch milliseconds with microsecond precision. Go's zero time means unset. */
-function epochMs(time: string): number | undefined {
+function parseGoTime(time: string): number | undefined {
   if (time.startsWith('0001-')) return undefined;
   const fraction = /\.\d+/.exec(time)?.[0] ?? '';
   return Date.parse(time.replace(fraction, '')) + Number(`0${fraction}`) * 1000;

@@ -20,20 +20,20 @@ import type { EtcdEntry, EtcdLog } from './log-reader.js';
 import { readEtcdRequest } from './requests.js';
 import { newestEtcdSnapshot } from './snapshot-reader.js';
 
-export type EtcdFolders = { readonly dataDir: string; readonly walDir?: string | undefined };
+export type EtcdDirs = { readonly dataDir: string; readonly walDir?: string | undefined };
 
 /** Returns the paths of a member's WAL and snapshot directories. */
-export function memberFolders({ dataDir, walDir }: EtcdFolders): {
+export function memberFolders({ dataDir, walDir }: EtcdDirs): {
   readonly wal: string;
   readonly snap: string;
 } {
-  const member = join(dataDir, 'member');
-  return { wal: walDir ?? join(member, 'wal'), snap: join(member, 'snap') };
+  const memberDir = join(dataDir, 'member');
+  return { wal: walDir ?? join(memberDir, 'wal'), snap: join(memberDir, 'snap') };
 }
 
 /** The newest etcd version whose data Corral can read. */
-const newest = { major: 3, minor: 7 } as const;
-const throughApi =
+const newestSupportedVersion = { major: 3, minor: 7 } as const;
+const mirrorAdvice =
   '. Nothing was changed. Copy the keys through the API of that etcd (etcdctl make-mirror)';
 const entryType = { normal: 0, change: 1 } as const;
 const confChange = new MessageType('ConfChange', {
@@ -60,14 +60,14 @@ export class EtcdState {
     if (request === undefined) return;
     if (request.kind === 'v3') this.v3Requests += 1;
     else if (request.kind === 'expire') this.store.expire(request.now);
-    else if (!this.#isOfNobody(request)) {
+    else if (!this.#isForUnknownMember(request)) {
       this.store.apply(request);
       if (request.path.startsWith(`${clusterPrefix}/`)) this.members.reload();
     }
   }
 
   /** Attributes that a member publishes after its removal are ignored. */
-  #isOfNobody({ path }: Exclude<Command, { readonly kind: 'expire' }>): boolean {
+  #isForUnknownMember({ path }: Exclude<Command, { readonly kind: 'expire' }>): boolean {
     const id = /^\/0\/members\/([0-9a-f]{1,16})\/attributes$/.exec(path)?.[1];
     return id !== undefined && this.members.get(id) === undefined;
   }
@@ -75,27 +75,29 @@ export class EtcdState {
   /** As in etcd, a change that conflicts with the current membership has no effect. */
   #applyChange({ type, nodeId, context }: MessageOf<typeof confChange>): void {
     const node = nodeId.toString(16);
-    const known = this.members.get(node);
+    const existing = this.members.get(node);
     if (this.members.removed.has(node)) return;
-    const about = JSON.parse(context || '{}') as {
+    const changeContext = JSON.parse(context || '{}') as {
       readonly peerURLs?: readonly string[];
       readonly isPromote?: boolean;
     };
-    const peerUrls = about.peerURLs ?? [];
-    const others = this.members.list().filter(({ id }) => id !== node);
-    const isTaken = others.some((other) => other.peerUrls.some((url) => peerUrls.includes(url)));
+    const peerUrls = changeContext.peerURLs ?? [];
+    const otherMembers = this.members.list().filter(({ id }) => id !== node);
+    const hasUrlConflict = otherMembers.some((other) =>
+      other.peerUrls.some((url) => peerUrls.includes(url)),
+    );
     const apply = (kind: MembershipChange['kind'], urls: readonly string[]): void => {
       const encoded = encodeChangeContext({ peerUrls: urls, session: 0, sequence: 0 });
       this.members.applyChange({ kind, node, context: encoded });
     };
     if (type === changeType.remove) {
-      if (known !== undefined) apply('remove', []);
+      if (existing !== undefined) apply('remove', []);
     } else if (type === changeType.update) {
-      if (known !== undefined && !isTaken) apply('update', peerUrls);
+      if (existing !== undefined && !hasUrlConflict) apply('update', peerUrls);
     } else if (type === changeType.add || type === changeType.addLearner) {
-      const isPromoted = about.isPromote === true && known !== undefined;
-      if (isPromoted) apply('add', known.peerUrls);
-      else if (known === undefined && !isTaken) {
+      const isPromoted = changeContext.isPromote === true && existing !== undefined;
+      if (isPromoted) apply('add', existing.peerUrls);
+      else if (existing === undefined && !hasUrlConflict) {
         apply(type === changeType.add ? 'add' : 'addLearner', peerUrls);
       }
     } else {
@@ -141,40 +143,42 @@ export function nameOf({ version }: Pick<EtcdData, 'version'>): string {
  * index only after responding to the client. Throws EtcdDataError.
  */
 export async function readEtcdData(
-  folders: EtcdFolders,
+  dirs: EtcdDirs,
   logger: Logger,
   readV3?: ReadV3,
 ): Promise<EtcdData> {
   try {
-    return await readFiles(folders, logger, readV3);
+    return await readFiles(dirs, logger, readV3);
   } catch (error) {
     if (error instanceof EtcdDataError) throw error;
     if (error instanceof DatabaseError) {
-      const text = `${error.message.replace(/\.$/, '')}${advice}`;
-      throw new EtcdDataError('E_ETCD_DAMAGED', text, { cause: error, details: error.details });
+      const message = `${error.message.replace(/\.$/, '')}${advice}`;
+      throw new EtcdDataError('E_ETCD_DAMAGED', message, { cause: error, details: error.details });
     }
     throw new EtcdDataError(
       'E_ETCD_ACCESS',
-      `cannot read the data of a real etcd in ${folders.dataDir}: ${errorMessage(error)}. Nothing was ` +
+      `cannot read the data of a real etcd in ${dirs.dataDir}: ${errorMessage(error)}. Nothing was ` +
         'changed. Make its files readable for this process',
-      { cause: error, details: { dataDir: folders.dataDir } },
+      { cause: error, details: { dataDir: dirs.dataDir } },
     );
   }
 }
 
 async function readFiles(
-  folders: EtcdFolders,
+  dirs: EtcdDirs,
   logger: Logger,
   readV3: ReadV3 | undefined,
 ): Promise<EtcdData> {
-  const { wal, snap } = memberFolders(folders);
+  const { wal, snap } = memberFolders(dirs);
   // Check the version first, because a newer etcd's files may look corrupt. For example, 3.8 writes
   // no .snap files.
-  const stored = versionsIn(join(snap, 'db'));
-  for (const one of stored) refuseNewer(folders, one);
+  const storedVersions = readDatabaseVersions(join(snap, 'db'));
+  for (const storedVersion of storedVersions) rejectNewerVersion(dirs, storedVersion);
   const snapshot = await newestEtcdSnapshot(snap, logger);
   const log = await readEtcdLog(wal, snapshot?.index ?? 0).catch((error: unknown) => {
-    throw stored.includes(`${newest.major}.${newest.minor}`) ? withUpgradeHint(error) : error;
+    throw storedVersions.includes(`${newestSupportedVersion.major}.${newestSupportedVersion.minor}`)
+      ? withUpgradeHint(error)
+      : error;
   });
   if (log.torn !== undefined) {
     logger.warn(
@@ -186,14 +190,14 @@ async function readFiles(
   if (snapshot !== undefined) state.store.load(snapshot.content);
   state.members.reload();
   applyAll(state, log, wal);
-  const last = log.entries.at(-1) ?? snapshot ?? { index: 0, term: 0 };
+  const lastPosition = log.entries.at(-1) ?? snapshot ?? { index: 0, term: 0 };
   const version = releaseOf(state.members.clusterVersion);
-  refuseNewer(folders, version);
-  const database = databaseIn(snap, snapshot?.index ?? 0);
+  rejectNewerVersion(dirs, version);
+  const database = findDatabase(snap, snapshot?.index ?? 0);
   const hasV3 = state.v3Requests > 0 || hasV3Keys(database);
   if (hasV3 && readV3 === undefined) {
     logger.warn(
-      `${folders.dataDir} also contains v3 keys, which are not imported: read them with ` +
+      `${dirs.dataDir} also contains v3 keys, which are not imported: read them with ` +
         'the etcdctl of that etcd (ETCDCTL_API=3 etcdctl get --prefix ""), or start with ' +
         '--enable-v3',
     );
@@ -203,9 +207,9 @@ async function readFiles(
     memberId: log.memberId,
     members: state.members.list(),
     version,
-    index: last.index,
-    term: Math.max(log.term, last.term),
-    keptUncommitted: Math.max(0, last.index - Math.max(log.commit, snapshot?.index ?? 0)),
+    index: lastPosition.index,
+    term: Math.max(log.term, lastPosition.term),
+    keptUncommitted: Math.max(0, lastPosition.index - Math.max(log.commit, snapshot?.index ?? 0)),
     v3: hasV3 ? readV3?.(database, log.entries) : undefined,
   };
 }
@@ -214,19 +218,21 @@ async function readFiles(
  * Returns the path of the current database. A database received from the leader is stored next to
  * the old one until it replaces it, and etcd may have been killed before that step.
  */
-function databaseIn(snap: string, snapshotIndex: number): string {
-  const usual = join(snap, 'db');
-  const sent = join(snap, `${snapshotIndex.toString(16).padStart(16, '0')}.snap.db`);
-  return existsSync(sent) && appliedIndexOf(usual) < snapshotIndex ? sent : usual;
+function findDatabase(snapDir: string, snapshotIndex: number): string {
+  const defaultPath = join(snapDir, 'db');
+  const receivedPath = join(snapDir, `${snapshotIndex.toString(16).padStart(16, '0')}.snap.db`);
+  return existsSync(receivedPath) && readAppliedIndex(defaultPath) < snapshotIndex
+    ? receivedPath
+    : defaultPath;
 }
 
-function appliedIndexOf(path: string): number {
+function readAppliedIndex(path: string): number {
   if (!existsSync(path)) return 0;
   using database = new DatabaseReader(path, { skipsHash: true });
   return database.progress().appliedIndex;
 }
 
-const bucketsOfV3 = ['key', 'lease', 'authUsers', 'authRoles'];
+const v3Buckets = ['key', 'lease', 'authUsers', 'authRoles'];
 
 /**
  * Whether an etcd 3 database has keys or any other v3 data. Also false if the database is missing
@@ -235,7 +241,7 @@ const bucketsOfV3 = ['key', 'lease', 'authUsers', 'authRoles'];
 export function hasV3Keys(path: string): boolean {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
-    const hasAny = bucketsOfV3.some((bucket) => database.pairs(bucket).next().done !== true);
+    const hasAny = v3Buckets.some((bucket) => database.pairs(bucket).next().done !== true);
     return hasAny || database.progress().compactRevision > 0;
   } catch {
     return false;
@@ -246,11 +252,11 @@ export function hasV3Keys(path: string): boolean {
  * Returns the storage and cluster versions in a database, such as "3.6". Returns an empty list if
  * the database is unreadable, which is reported later.
  */
-function versionsIn(path: string): readonly string[] {
+function readDatabaseVersions(path: string): readonly string[] {
   try {
     using database = new DatabaseReader(path, { skipsHash: true });
     return [database.storageVersion(), database.clusterVersion()].flatMap(
-      (one) => releaseOf(one) ?? [],
+      (version) => releaseOf(version) ?? [],
     );
   } catch {
     return [];
@@ -266,26 +272,30 @@ function withUpgradeHint(error: unknown): unknown {
   return new EtcdDataError(error.code, `${error.message}. ${hint}`, { details: error.details });
 }
 
-function refuseNewer({ dataDir }: EtcdFolders, version: string | undefined): void {
+function rejectNewerVersion({ dataDir }: EtcdDirs, version: string | undefined): void {
   const [major = 0, minor = 0] = (version ?? '').split('.').map(Number);
-  if (major < newest.major || (major === newest.major && minor <= newest.minor)) return;
+  if (
+    major < newestSupportedVersion.major ||
+    (major === newestSupportedVersion.major && minor <= newestSupportedVersion.minor)
+  )
+    return;
   throw new EtcdDataError(
     'E_ETCD_VERSION',
     `${dataDir} was written by etcd ${major}.${minor}, which is too new: Corral reads ` +
-      `the data directories of etcd 2.0 to ${newest.major}.${newest.minor}${throughApi}`,
+      `the data directories of etcd 2.0 to ${newestSupportedVersion.major}.${newestSupportedVersion.minor}${mirrorAdvice}`,
   );
 }
 
-function applyAll(state: EtcdState, log: EtcdLog, folder: string): void {
+function applyAll(state: EtcdState, log: EtcdLog, walDir: string): void {
   for (const entry of log.entries) {
     try {
       state.apply(entry);
     } catch (error) {
       const isNewer = error instanceof EtcdDataError;
-      const text = `cannot apply entry ${entry.index} of the log in ${folder}: ${reasonOf(error)}`;
+      const message = `cannot apply entry ${entry.index} of the log in ${walDir}: ${reasonOf(error)}`;
       throw new EtcdDataError(
         isNewer ? error.code : 'E_ETCD_DAMAGED',
-        `${text}${isNewer ? throughApi : advice}`,
+        `${message}${isNewer ? mirrorAdvice : advice}`,
         { cause: error },
       );
     }

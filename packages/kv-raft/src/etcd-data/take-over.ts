@@ -23,62 +23,66 @@ import { hasV3Keys, memberFolders, nameOf, readEtcdData } from './state.js';
 import type { EtcdData, ReadV3 } from './state.js';
 
 /** The file in the new directory that records how much of etcd's log was imported. */
-const noteName = 'taken-over.json';
+const importRecordName = 'taken-over.json';
 
 /** Returns the directories that this member will use. Rejects with EtcdDataError or DiskError. */
 export async function takeOver(options: StartOptions): Promise<MemberFolders> {
   const { config, logger } = options;
-  const folders = besideEtcd(config);
-  const { dataDir } = folders;
+  const dirs = besideEtcd(config);
+  const { dataDir } = dirs;
   refuseRunning(config);
   if (existsSync(join(dataDir, 'member'))) {
-    const note = readNote(dataDir);
-    if (note !== undefined) await refuseChanged(config, dataDir, note, logger);
-    const isLeft = config.enableV3 && note?.hasV3 !== true;
-    if (isLeft && hasV3Keys(join(memberFolders(config).snap, 'db'))) {
+    const record = readImportRecord(dataDir);
+    if (record !== undefined) await refuseChanged(config, dataDir, record, logger);
+    const wasV3Skipped = config.enableV3 && record?.hasV3 !== true;
+    if (wasV3Skipped && hasV3Keys(join(memberFolders(config).snap, 'db'))) {
       logger.warn(
         `${dataDir} was created without the v3 keys in ${config.dataDir}. To import them ` +
           `as well, move ${dataDir} away; this discards everything that was written to it`,
       );
     }
     logger.info(`using ${dataDir}, which was imported from the etcd data in ${config.dataDir}`);
-    return folders;
+    return dirs;
   }
   refuseOtherDisk(config);
-  const data = await readEtcdData(config, logger, await readerOfV3(options));
+  const data = await readEtcdData(config, logger, await loadV3Reader(options));
   if (!config.forceNewCluster) refuseMembers(config.dataDir, data);
-  await create(options, folders, data);
+  await createImportedMember(options, dirs, data);
   logger.info(
     `imported the keys, users and roles of a real ${nameOf(data)} from ` +
       `${config.dataDir}, which was not modified. This member uses ${dataDir}, as a ` +
       'one-member cluster. Add other members with "etcdctl member add"',
     { dataDir, entries: data.index, keptUncommitted: data.keptUncommitted },
   );
-  return folders;
+  return dirs;
 }
 
 /** Returns undefined if the v3 API is disabled, because the member could not use the v3 keys. */
-async function readerOfV3({ config, clock }: StartOptions): Promise<ReadV3 | undefined> {
+async function loadV3Reader({ config, clock }: StartOptions): Promise<ReadV3 | undefined> {
   if (!config.enableV3) return undefined;
   const { readV3Data } = await import('./v3-data.js');
   return (path, entries) => readV3Data(path, entries, clock);
 }
 
-async function create(options: StartOptions, to: MemberFolders, data: EtcdData): Promise<void> {
+async function createImportedMember(
+  options: StartOptions,
+  to: MemberFolders,
+  data: EtcdData,
+): Promise<void> {
   const { config, clock, logger, pid } = options;
   const { dataDir } = to;
-  const disk = { ...to, clock, logger, pid };
+  const diskOptions = { ...to, clock, logger, pid };
   // The token is deterministic, so the leftovers of an interrupted attempt are recognized as this
   // member's.
-  const naming = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
+  const newMember = { peerUrls: config.initialAdvertisePeerUrls, token: `corral ${data.memberId}` };
   let lock: { release(): void } | undefined;
   try {
-    lock = await holdDataDir(disk);
-    const note = JSON.stringify(takenOver(config, data));
-    writeFileSync(join(dataDir, noteName), note, { mode: 0o600, flush: true });
-    await createFromEtcd(disk, data, naming);
+    lock = await holdDataDir(diskOptions);
+    const record = JSON.stringify(takenOver(config, data));
+    writeFileSync(join(dataDir, importRecordName), record, { mode: 0o600, flush: true });
+    await createFromEtcd(diskOptions, data, newMember);
   } catch (error) {
-    if (lock === undefined && isLocked(error)) throw error;
+    if (lock === undefined && isLockedError(error)) throw error;
     if (lock !== undefined) rmSync(join(dataDir, 'member.tmp'), { recursive: true, force: true });
     throw new EtcdDataError(
       'E_ETCD_PLACE',
@@ -92,14 +96,14 @@ async function create(options: StartOptions, to: MemberFolders, data: EtcdData):
   }
 }
 
-function isLocked(error: unknown): boolean {
+function isLockedError(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'E_DATA_DIR_LOCKED';
 }
 
 /** Returns undefined if the record is missing or unreadable. */
-function readNote(dataDir: string): TakenOver | undefined {
+function readImportRecord(dataDir: string): TakenOver | undefined {
   try {
-    return JSON.parse(readFileSync(join(dataDir, noteName), 'utf8')) as TakenOver;
+    return JSON.parse(readFileSync(join(dataDir, importRecordName), 'utf8')) as TakenOver;
   } catch {
     return undefined;
   }

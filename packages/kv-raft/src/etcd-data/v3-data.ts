@@ -15,7 +15,7 @@ import type { EtcdEntry } from './log-reader.js';
  * Maps the field numbers of etcd's requests to Corral's command types. Alarms are omitted, because
  * they belong to the old cluster.
  */
-const commands: ReadonlyMap<number, number> = new Map([
+const commandTypesByField: ReadonlyMap<number, number> = new Map([
   [4, commandType.put],
   [5, commandType.deleteRange],
   [6, commandType.txn],
@@ -34,7 +34,7 @@ const commands: ReadonlyMap<number, number> = new Map([
   [1203, commandType.roleGrantPermission],
   [1204, commandType.roleRevokePermission],
 ]);
-const nobodyAsks = { session: 0, sequence: 0, low: 0 };
+const anonymousRequestId = { session: 0, sequence: 0, low: 0 };
 const headerField = 100;
 /**
  * This field holds a v2 request or its method. The other fields of a v2 request reuse the numbers
@@ -42,7 +42,7 @@ const headerField = 100;
  */
 const v2Field = 2;
 /** Old etcd releases log the plaintext password for these commands, and store the hash only in the database. */
-const withPassword: readonly number[] = [commandType.userAdd, commandType.userChangePassword];
+const passwordCommands: readonly number[] = [commandType.userAdd, commandType.userChangePassword];
 const credentials = new MessageType('Credentials', { name: text(1), password: text(2) });
 
 /** `path` is the database file. Throws EtcdDataError, or the error from reading that file. */
@@ -57,27 +57,27 @@ export function readV3Data(
   const { appliedIndex, compactRevision } = database.progress();
   machine.store.load({
     compactRevision,
-    versions: versionsOf(database),
+    versions: readKeyVersions(database),
     leases: database.leases().map(({ id, ttl }) => ({ id, grantedTtl: ttl })),
   });
   machine.auth.restore(database.auth());
   for (const { type, index, term, data } of entries) {
     if (type !== 0 || index <= appliedIndex || data.length === 0) continue;
-    const command = commandOf(data);
-    if (command === undefined) continue;
-    if (command.user !== undefined) {
+    const logged = decodeLoggedCommand(data);
+    if (logged === undefined) continue;
+    if (logged.user !== undefined) {
       // Up to etcd 3.3, `consistent_index` only tracks key changes, so the user may already be in
       // the database.
-      if (machine.auth.user(command.user) !== undefined) continue;
-      const where = path.replace(/\/member\/snap\/db$/, '');
+      if (machine.auth.user(logged.user) !== undefined) continue;
+      const dataDir = path.replace(/\/member\/snap\/db$/, '');
       throw new EtcdDataError(
         'E_ETCD_DAMAGED',
-        `the user ${command.user} was added just before the etcd in ${where} was killed, ` +
+        `the user ${logged.user} was added just before the etcd in ${dataDir} was killed, ` +
           'so the password hash was not saved. Start that etcd once more and stop it with ' +
           'SIGTERM',
       );
     }
-    const encoded = encodeRequest(nobodyAsks, { kind: 'v3', ...command.asked });
+    const encoded = encodeRequest(anonymousRequestId, { kind: 'v3', ...logged.asked });
     const entry = { kind: 'command', index, term, data: encoded, change: undefined } as const;
     const result = machine.apply(entry);
     if (result instanceof LongCommand) result.finish();
@@ -85,7 +85,7 @@ export function readV3Data(
   return machine;
 }
 
-function* versionsOf(database: DatabaseReader) {
+function* readKeyVersions(database: DatabaseReader) {
   for (const { kv } of database.revisions()) yield kv;
 }
 
@@ -96,21 +96,23 @@ type LoggedCommand = {
 };
 
 /** Returns undefined if the entry does not affect any imported data. */
-function commandOf(data: Buffer): LoggedCommand | undefined {
-  const parts = partsOf(data);
-  if (parts.has(v2Field)) return undefined;
-  for (const [field, bytes] of parts) {
-    const type = commands.get(field);
+function decodeLoggedCommand(data: Buffer): LoggedCommand | undefined {
+  const fields = partsOf(data);
+  if (fields.has(v2Field)) return undefined;
+  for (const [field, bytes] of fields) {
+    const type = commandTypesByField.get(field);
     if (type !== undefined) {
       // Replay compactions without a user, because etcd has already authorized them by its own rules.
       if (type === commandType.compact) return { asked: { type, bytes } };
-      const header = requestHeader.decode(parts.get(headerField) ?? Buffer.alloc(0));
-      const by = { name: header.username, revision: header.authRevision };
-      const { name, password } = credentials.decode(withPassword.includes(type) ? bytes : nothing);
-      return { asked: asked(by, { type, bytes }), ...(password === '' ? {} : { user: name }) };
+      const header = requestHeader.decode(fields.get(headerField) ?? Buffer.alloc(0));
+      const caller = { name: header.username, revision: header.authRevision };
+      const { name, password } = credentials.decode(
+        passwordCommands.includes(type) ? bytes : emptyBuffer,
+      );
+      return { asked: asked(caller, { type, bytes }), ...(password === '' ? {} : { user: name }) };
     }
   }
   return undefined;
 }
 
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);

@@ -10,14 +10,15 @@ export function message(fields: Readonly<Record<number, Field>>): Buffer {
   const parts = Object.entries(fields).flatMap(([field, value]) => {
     if (value === undefined) return [];
     const key = Number(field) * 8;
-    if (typeof value === 'number' || typeof value === 'bigint') return [varint(key), varint(value)];
+    if (typeof value === 'number' || typeof value === 'bigint')
+      return [encodeVarint(key), encodeVarint(value)];
     const bytes = Buffer.from(value);
-    return [varint(key + 2), varint(bytes.length), bytes];
+    return [encodeVarint(key + 2), encodeVarint(bytes.length), bytes];
   });
   return Buffer.concat(parts);
 }
 
-function varint(value: number | bigint): Buffer {
+function encodeVarint(value: number | bigint): Buffer {
   const bytes: number[] = [];
   let rest = BigInt.asUintN(64, BigInt(value));
   for (; rest > 0x7fn; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);

@@ -35,32 +35,34 @@ export function emptyV3(clock: Clock): V3Machine {
 export async function writeEtcdMember(
   dataDir: string,
   v3: V3Machine,
-  { own, members: named, token }: NewEtcd,
+  { own: localName, members: memberSpecs, token }: NewEtcd,
 ): Promise<void> {
-  const members = named.map((one) => {
-    const id = BigInt(`0x${memberId(one.peerUrls, token)}`);
-    return { ...one, id };
+  const members = memberSpecs.map((member) => {
+    const id = BigInt(`0x${memberId(member.peerUrls, token)}`);
+    return { ...member, id };
   });
   const [wal, snap] = ['wal', 'snap'].map((name) => join(dataDir, 'member', name)) as [
     string,
     string,
   ];
-  for (const folder of [wal, snap]) await mkdir(folder, { recursive: true, mode: 0o700 });
-  const node = members.find(({ name }) => name === own)?.id ?? 0n;
+  for (const dir of [wal, snap]) await mkdir(dir, { recursive: true, mode: 0o700 });
+  const node = members.find(({ name }) => name === localName)?.id ?? 0n;
   const cluster = BigInt(`0x${clusterId(members.map(({ id }) => id.toString(16)))}`);
-  const place = { index: members.length, term: firstTerm };
+  const position = { index: members.length, term: firstTerm };
   const mode = 0o600;
-  await writeFile(join(wal, segmentName(0, 0)), firstLog(members, { node, cluster }), { mode });
-  await writeFile(join(snap, snapshotName(place)), snapshotOf(members, place), { mode });
-  const progress = { appliedIndex: place.index, appliedTerm: place.term };
-  const pause = (): Promise<void> => Promise.resolve();
-  const database = await databaseOf(v3, progress, pause, members);
+  await writeFile(join(wal, segmentName(0, 0)), encodeInitialLog(members, { node, cluster }), {
+    mode,
+  });
+  await writeFile(join(snap, snapshotName(position)), encodeSnapshot(members, position), { mode });
+  const progress = { appliedIndex: position.index, appliedTerm: position.term };
+  const noPause = (): Promise<void> => Promise.resolve();
+  const database = await databaseOf(v3, progress, noPause, members);
   const file = await open(join(snap, 'db'), 'wx', mode);
   try {
-    let left = database.databaseBytes;
+    let remainingBytes = database.databaseBytes;
     for (const chunk of database.chunks()) {
-      if (left > 0) await file.write(chunk);
-      left -= chunk.length;
+      if (remainingBytes > 0) await file.write(chunk);
+      remainingBytes -= chunk.length;
     }
     await file.sync();
   } finally {
@@ -71,14 +73,14 @@ export async function writeEtcdMember(
 type Ids = { readonly node: bigint; readonly cluster: bigint };
 type Members = readonly StoredMember[];
 
-function firstLog(members: Members, { node, cluster }: Ids): Buffer {
+function encodeInitialLog(members: Members, { node, cluster }: Ids): Buffer {
   const commit = members.length;
   const entries = members.map((member, i) => {
     const change = message({ 1: 0, 2: 0, 3: member.id, 4: memberText(member) });
     const entry = { 1: memberChangeEntry, 2: firstTerm, 3: i + 1, 4: change };
     return { type: recordType.entry, data: message(entry) };
   });
-  const voters = votersOf(members);
+  const voters = encodeConfState(members);
   return logOf([
     { type: recordType.metadata, data: message({ 1: node, 2: cluster }) },
     { type: recordType.snapshot, data: message({ 1: 0, 2: 0 }) },
@@ -88,33 +90,35 @@ function firstLog(members: Members, { node, cluster }: Ids): Buffer {
   ]);
 }
 
-function votersOf(members: Members): Buffer {
+function encodeConfState(members: Members): Buffer {
   const ids = members.map(({ id }) => message({ 1: id }));
   return Buffer.concat([...ids, message({ 5: 0 })]);
 }
 
-type Place = { readonly index: number; readonly term: number };
+type LogPosition = { readonly index: number; readonly term: number };
 
 /** Encodes a snapshot whose v2 store lists the members, because that is where etcd 3 looks for them. */
-function snapshotOf(members: Members, { index, term }: Place): Buffer {
-  const file = (path: string, value: string): object => nodeOf(path, { Value: value });
-  const folder = (path: string, below: Readonly<Record<string, object>>): object =>
-    nodeOf(path, { Children: below });
-  const known = members.map(({ id, peerUrls }) => {
+function encodeSnapshot(members: Members, { index, term }: LogPosition): Buffer {
+  const fileNode = (path: string, value: string): object => storeNode(path, { Value: value });
+  const dirNode = (path: string, children: Readonly<Record<string, object>>): object =>
+    storeNode(path, { Children: children });
+  const memberNodes = members.map(({ id, peerUrls }) => {
     const path = `/0/members/${id.toString(16)}`;
     const value = JSON.stringify({ peerURLs: peerUrls });
-    const raftAttributes = file(`${path}/raftAttributes`, value);
-    return [id.toString(16), folder(path, { raftAttributes })] as const;
+    const raftAttributes = fileNode(`${path}/raftAttributes`, value);
+    return [id.toString(16), dirNode(path, { raftAttributes })] as const;
   });
-  const ofCluster = folder('/0', { members: folder('/0/members', Object.fromEntries(known)) });
-  const Root = folder('/', { 0: ofCluster, 1: folder('/1', {}) });
+  const clusterDir = dirNode('/0', {
+    members: dirNode('/0/members', Object.fromEntries(memberNodes)),
+  });
+  const Root = dirNode('/', { 0: clusterDir, 1: dirNode('/1', {}) });
   const store = JSON.stringify({ Root, CurrentIndex: members.length, CurrentVersion: 2 });
-  const place = message({ 1: votersOf(members), 2: index, 3: term });
-  const data = message({ 1: store, 2: place });
+  const metadata = message({ 1: encodeConfState(members), 2: index, 3: term });
+  const data = message({ 1: store, 2: metadata });
   return message({ 1: extendCrc32c(0, data), 2: data });
 }
 
-function nodeOf(path: string, content: object): object {
+function storeNode(path: string, content: object): object {
   const indexes = { CreatedIndex: 0, ModifiedIndex: 0, ExpireTime: '0001-01-01T00:00:00Z' };
   return { Path: path, ...indexes, Value: '', Children: null, ...content };
 }

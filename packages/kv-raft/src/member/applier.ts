@@ -28,7 +28,11 @@ export type ApplierOptions = V2MachineOptions & {
   readonly v3?: Machine | undefined;
 };
 
-type UnderWay = { readonly entry: Entry; readonly id: RequestId; readonly command: LongCommand };
+type RunningCommand = {
+  readonly entry: Entry;
+  readonly id: RequestId;
+  readonly command: LongCommand;
+};
 
 export class Applier {
   readonly store: Store;
@@ -42,15 +46,15 @@ export class Applier {
   readonly #v3: Machine | undefined;
   readonly #sessions = new Sessions();
   readonly #listener: ApplyListener;
-  #underWay: UnderWay | undefined;
+  #runningCommand: RunningCommand | undefined;
   #appliedIndex = 0;
   #appliedBytes = 0;
   #appliedTerm = 0;
   #hasV3 = false;
 
-  constructor(listener: ApplyListener, { v3, ...ofV2 }: ApplierOptions = {}) {
+  constructor(listener: ApplyListener, { v3, ...v2Options }: ApplierOptions = {}) {
     const onClusterData = (): void => listener.onClusterData();
-    this.#v2 = new V2Machine(onClusterData, ofV2);
+    this.#v2 = new V2Machine(onClusterData, v2Options);
     this.#v3 = v3;
     this.store = this.#v2.store;
     this.members = this.#v2.members;
@@ -86,7 +90,7 @@ export class Applier {
 
   /** Whether a `LongCommand` is running. Call `continue` until it finishes before applying another entry. */
   get isBusy(): boolean {
-    return this.#underWay !== undefined;
+    return this.#runningCommand !== undefined;
   }
 
   apply(entry: Entry): void {
@@ -100,19 +104,19 @@ export class Applier {
       this.#applyRequest(entry);
       return;
     }
-    this.#passed(entry);
+    this.#markApplied(entry);
     if (entry.change !== undefined) this.#applyChange(entry.change);
   }
 
   /** Runs the next step of the running `LongCommand`, if any. */
   continue(): void {
-    if (this.#underWay === undefined) return;
-    const { entry, id, command } = this.#underWay;
-    const part = command.parts.next();
-    if (part.done !== true) return;
-    this.#underWay = undefined;
-    this.#passed(entry);
-    this.#listener.onRequest(id, part.value);
+    if (this.#runningCommand === undefined) return;
+    const { entry, id, command } = this.#runningCommand;
+    const step = command.parts.next();
+    if (step.done !== true) return;
+    this.#runningCommand = undefined;
+    this.#markApplied(entry);
+    this.#listener.onRequest(id, step.value);
   }
 
   /** The log position and membership of a snapshot taken now. */
@@ -127,15 +131,15 @@ export class Applier {
     // Omit the v3 section until the v3 API has been used, so that older versions can still read the
     // snapshot.
     const source = this.#hasV3 ? this.#v3?.beginSnapshot() : undefined;
-    const more = source === undefined ? [] : [{ tag: 'v3' as const, source }];
+    const extraSections = source === undefined ? [] : [{ tag: 'v3' as const, source }];
     const state = { index: this.#appliedIndex, sessions: this.#sessions.toData() };
-    return beginStateSnapshot(state, v2, more);
+    return beginStateSnapshot(state, v2, extraSections);
   }
 
   /** Replaces the entire state with the snapshot that `meta` describes. */
   restore(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): void {
-    const parts = this.restoreInParts(meta, chunks);
-    while (parts.next().done !== true) continue;
+    const steps = this.restoreInParts(meta, chunks);
+    while (steps.next().done !== true) continue;
   }
 
   /**
@@ -143,8 +147,8 @@ export class Applier {
    * no entry may be applied in the meantime.
    */
   *restoreInParts(meta: SnapshotMeta, chunks: Iterable<Uint8Array>): Generator<undefined, void> {
-    this.#underWay?.command.parts.return(undefined);
-    this.#underWay = undefined;
+    this.#runningCommand?.command.parts.return(undefined);
+    this.#runningCommand = undefined;
     const reader = new StateReader(chunks);
     const { index, sessions } = reader.head;
     if (index !== meta.index) {
@@ -167,18 +171,18 @@ export class Applier {
   }
 
   *#restoreV3(reader: StateReader): Generator<undefined, void> {
-    let isThere = false;
+    let hasV3Section = false;
     for (const { tag, chunks } of reader.rest()) {
-      if (tag !== this.#v3?.tag) throw unknownData(`the snapshot contains ${tag} data`);
+      if (tag !== this.#v3?.tag) throw unsupportedDataError(`the snapshot contains ${tag} data`);
       if (this.#v3.restoreInParts === undefined) this.#v3.restore(chunks);
       else yield* this.#v3.restoreInParts(chunks);
-      isThere = true;
+      hasV3Section = true;
     }
-    if (!isThere) this.#v3?.restore(undefined);
-    this.#hasV3 = isThere;
+    if (!hasV3Section) this.#v3?.restore(undefined);
+    this.#hasV3 = hasV3Section;
   }
 
-  #passed({ index, term, data }: Entry): void {
+  #markApplied({ index, term, data }: Entry): void {
     this.#appliedIndex = index;
     this.#appliedTerm = term;
     this.#appliedBytes += data.length;
@@ -187,18 +191,18 @@ export class Applier {
   #applyRequest(entry: Entry): void {
     const id = readRequestId(entry.data);
     if (!this.#sessions.admit(id, entry.index)) {
-      this.#passed(entry);
+      this.#markApplied(entry);
       return;
     }
     const machine = isOfV3(entry.data) ? this.#v3 : this.#v2;
-    if (machine === undefined) throw unknownData(`entry ${entry.index} contains v3 data`);
+    if (machine === undefined) throw unsupportedDataError(`entry ${entry.index} contains v3 data`);
     this.#hasV3 ||= machine !== this.#v2;
     const result = machine.apply(entry);
     if (result instanceof LongCommand) {
-      this.#underWay = { entry, id, command: result };
+      this.#runningCommand = { entry, id, command: result };
       return;
     }
-    this.#passed(entry);
+    this.#markApplied(entry);
     this.#listener.onRequest(id, result);
   }
 
@@ -214,9 +218,9 @@ export class Applier {
 }
 
 /** The remedy is the same whether the unsupported data is in a snapshot or in a log entry. */
-function unknownData(what: string): SnapshotContentError {
+function unsupportedDataError(problem: string): SnapshotContentError {
   return new SnapshotContentError(
     'E_SNAPSHOT_CONTENT',
-    `${what}: start a version that serves that API`,
+    `${problem}: start a version that serves that API`,
   );
 }

@@ -22,32 +22,34 @@ export type KnownMembers = Pick<Members, 'get' | 'list' | 'removed'>;
 export type LogProgress = { status(): Pick<Status, 'progress' | 'lastIndex'> };
 
 /** etcd's default. */
-const usualLearnersMax = 1;
+const defaultLearnersMax = 1;
 /** The fraction of the leader's log that a learner must have before it can be promoted. */
-const readyShare = 0.9;
+const learnerReadyRatio = 0.9;
 /** How long a member must be connected to count as healthy (`HealthInterval` in etcd 3.6). */
-const healthyMs = 5_000;
+const healthIntervalMs = 5_000;
 
 /** Returns a rejection if the change conflicts with the current membership. */
 export function whyNot(
   { id, kind, peerUrls }: WantedChange,
   members: KnownMembers,
-  learnersMax = usualLearnersMax,
+  learnersMax = defaultLearnersMax,
 ): MemberRefusal | undefined {
   if (members.removed.has(id)) return { kind: 'removed' };
-  const known = members.get(id);
-  const adds = kind === 'add' || kind === 'addLearner';
-  if (adds && known !== undefined) return { kind: 'id-exists' };
-  if (!adds && known === undefined) return { kind: 'not-found' };
+  const existing = members.get(id);
+  const isAddition = kind === 'add' || kind === 'addLearner';
+  if (isAddition && existing !== undefined) return { kind: 'id-exists' };
+  if (!isAddition && existing === undefined) return { kind: 'not-found' };
   if (kind === 'remove') return undefined;
-  if (kind === 'promote') return known?.isLearner === true ? undefined : learner('votes-already');
-  const all = members.list();
-  const taken = all.some(
+  if (kind === 'promote')
+    return existing?.isLearner === true ? undefined : learnerRejection('votes-already');
+  const allMembers = members.list();
+  const isUrlTaken = allMembers.some(
     (member) => member.id !== id && member.peerUrls.some((url) => peerUrls.includes(url)),
   );
-  if (taken) return { kind: 'peer-url-exists' };
-  const isOneTooMany = kind === 'addLearner' && all.filter(isLearner).length >= learnersMax;
-  return isOneTooMany ? learner('too-many') : undefined;
+  if (isUrlTaken) return { kind: 'peer-url-exists' };
+  const exceedsLearnerLimit =
+    kind === 'addLearner' && allMembers.filter(isLearner).length >= learnersMax;
+  return exceedsLearnerLimit ? learnerRejection('too-many') : undefined;
 }
 
 /** Rejects the promotion of a learner that has not started or not caught up. */
@@ -59,8 +61,8 @@ export function whyNotReady(
   if (kind !== 'promote') return undefined;
   const { progress, lastIndex } = core.status();
   const match = progress.get(id)?.match ?? 0;
-  const isReady = members.get(id)?.name !== '' && match >= lastIndex * readyShare;
-  return isReady ? undefined : learner('not-ready');
+  const isReady = members.get(id)?.name !== '' && match >= lastIndex * learnerReadyRatio;
+  return isReady ? undefined : learnerRejection('not-ready');
 }
 
 /** etcd's --strict-reconfig-check: enough started members must remain for a quorum. */
@@ -74,19 +76,19 @@ export function whyUnsafe(
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length === 1 && voters.length === 1) return undefined;
     if (started.length >= quorum) return undefined;
-    return unsafe(`${started.length} started, ${quorum} needed after the addition`);
+    return unsafeRejection(`${started.length} started, ${quorum} needed after the addition`);
   }
   if (kind === 'promote') {
     // Count the learner as started, because it has passed `checkLearnerReady`.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
     if (started.length + 1 >= quorum) return undefined;
-    return unsafe(`${started.length + 1} started, ${quorum} needed after the promotion`);
+    return unsafeRejection(`${started.length + 1} started, ${quorum} needed after the promotion`);
   }
   if (kind === 'remove' && voters.some((member) => member.id === id)) {
     const quorum = Math.floor((voters.length - 1) / 2) + 1;
-    const left = started.filter((member) => member.id !== id).length;
-    if (left >= quorum) return undefined;
-    return unsafe(`${left} would be left, ${quorum} needed`);
+    const remaining = started.filter((member) => member.id !== id).length;
+    if (remaining >= quorum) return undefined;
+    return unsafeRejection(`${remaining} would be left, ${quorum} needed`);
   }
   return undefined;
 }
@@ -100,27 +102,28 @@ export function whyUnhealthy(
   { id, kind }: WantedChange,
   members: KnownMembers,
   self: NodeId,
-  heldMs: (id: NodeId) => number | undefined,
+  uptimeMs: (id: NodeId) => number | undefined,
 ): MemberRefusal | undefined {
   const voters = members.list().filter((member) => !isLearner(member));
-  const isHere = (one: NodeId): boolean => one === self || (heldMs(one) ?? 0) > healthyMs;
-  const here = voters.filter((member) => isHere(member.id)).length;
+  const isHealthy = (memberId: NodeId): boolean =>
+    memberId === self || (uptimeMs(memberId) ?? 0) > healthIntervalMs;
+  const healthyCount = voters.filter((member) => isHealthy(member.id)).length;
   if (kind === 'add' || kind === 'addLearner') {
     // A learner is checked like a voter, since it will become one. A single-member cluster may
     // always add a second member.
     const quorum = Math.floor((voters.length + 1) / 2) + 1;
-    if (voters.length === 1 || here >= quorum) return undefined;
-    return unhealthy(
-      `members connected for five seconds: ${here}, needed to add a member: ${quorum}`,
+    if (voters.length === 1 || healthyCount >= quorum) return undefined;
+    return unhealthyRejection(
+      `members connected for five seconds: ${healthyCount}, needed to add a member: ${quorum}`,
     );
   }
   if (kind !== 'remove' || members.get(id)?.isLearner === true) return undefined;
   // Removing a disconnected member is safe, because the current quorum does not depend on it.
-  if (id !== self && heldMs(id) === undefined) return undefined;
+  if (id !== self && uptimeMs(id) === undefined) return undefined;
   const quorum = Math.floor((voters.length - 1) / 2) + 1;
-  if (here - 1 >= quorum) return undefined;
-  return unhealthy(
-    `members connected for five seconds after the removal: ${here - 1}, needed: ${quorum}`,
+  if (healthyCount - 1 >= quorum) return undefined;
+  return unhealthyRejection(
+    `members connected for five seconds after the removal: ${healthyCount - 1}, needed: ${quorum}`,
   );
 }
 
@@ -128,15 +131,15 @@ function isLearner(member: Member): boolean {
   return member.isLearner === true;
 }
 
-function learner(problem: LearnerProblem): MemberRefusal {
+function learnerRejection(problem: LearnerProblem): MemberRefusal {
   return { kind: 'learner', problem };
 }
 
-function unhealthy(why: string): MemberRefusal {
-  return { kind: 'unhealthy', reason: `unhealthy cluster: ${why}` };
+function unhealthyRejection(detail: string): MemberRefusal {
+  return { kind: 'unhealthy', reason: `unhealthy cluster: ${detail}` };
 }
 
-function unsafe(why: string): MemberRefusal {
-  const reason = `re-configuration failed due to not enough started members: ${why}`;
+function unsafeRejection(detail: string): MemberRefusal {
+  const reason = `re-configuration failed due to not enough started members: ${detail}`;
   return { kind: 'unsafe', reason };
 }

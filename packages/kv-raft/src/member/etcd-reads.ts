@@ -8,7 +8,7 @@ import type { MemberMetrics } from './member-metrics.js';
 import type { ReadOutcome, Reads } from './read-barrier.js';
 
 type Resolve = (outcome: ReadOutcome) => void;
-type Question = {
+type ReadIndexRequest = {
   readonly round: number;
   readonly reads: readonly Resolve[];
   /**
@@ -40,7 +40,7 @@ const retryMs = 500;
 export class EtcdReads implements Reads {
   readonly #options: EtcdReadsOptions;
   #waiting: Resolve[] = [];
-  #question: Question | undefined;
+  #request: ReadIndexRequest | undefined;
   /** The round of the last request that finished. */
   #lastRound: number | undefined;
 
@@ -55,17 +55,24 @@ export class EtcdReads implements Reads {
   }
 
   flush(): void {
-    this.#begin(1);
+    this.#startRequest(1);
   }
 
   /** Starts a ReadIndex request for the waiting reads, even if there is no leader. */
-  #begin(fails: number): void {
-    if (this.#waiting.length === 0 || this.#question !== undefined) return;
+  #startRequest(failCount: number): void {
+    if (this.#waiting.length === 0 || this.#request !== undefined) return;
     const { clock, nextRound, ask } = this.#options;
     const round = nextRound();
     const now = clock.now();
     const reads = this.#waiting;
-    this.#question = { round, reads, fails, startedAt: now, askedAt: now, index: undefined };
+    this.#request = {
+      round,
+      reads,
+      fails: failCount,
+      startedAt: now,
+      askedAt: now,
+      index: undefined,
+    };
     this.#waiting = [];
     ask(round);
   }
@@ -73,8 +80,8 @@ export class EtcdReads implements Reads {
   confirm(round: number, index: number): void {
     // A duplicate response means that the request was retried.
     if (this.#lastRound === round) this.#options.metrics?.readsSlow.add();
-    if (this.#question?.round !== round) return;
-    this.#question.index ??= index;
+    if (this.#request?.round !== round) return;
+    this.#request.index ??= index;
     this.applied();
   }
 
@@ -84,48 +91,48 @@ export class EtcdReads implements Reads {
 
   /** Called when there is a new leader, or the same leader in a later term. */
   leaderChanged(): void {
-    const question = this.#question;
-    if (question === undefined || question.index !== undefined) return;
+    const request = this.#request;
+    if (request === undefined || request.index !== undefined) return;
     this.#options.metrics?.readsFailed.add();
-    this.#fail(question, 'E_RAFT_LEADER_CHANGED');
+    this.#fail(request, 'E_RAFT_LEADER_CHANGED');
   }
 
   applied(): void {
-    const { index = Infinity, reads = [] } = this.#question ?? {};
-    if (index <= this.#options.appliedIndex()) this.#end(reads, { ok: true });
+    const { index = Infinity, reads = [] } = this.#request ?? {};
+    if (index <= this.#options.appliedIndex()) this.#finishRequest(reads, { ok: true });
   }
 
   expire(): void {
-    const question = this.#question;
-    if (question === undefined || question.index !== undefined) return;
+    const request = this.#request;
+    if (request === undefined || request.index !== undefined) return;
     const { clock, timeoutMs, ask } = this.#options;
     const now = clock.now();
-    if (now - question.startedAt >= timeoutMs) {
+    if (now - request.startedAt >= timeoutMs) {
       this.#options.metrics?.readsSlow.add();
-      this.#fail(question, 'E_RAFT_TIMEOUT');
-    } else if (now - question.askedAt >= retryMs) {
-      question.askedAt = now;
-      ask(question.round);
+      this.#fail(request, 'E_RAFT_TIMEOUT');
+    } else if (now - request.askedAt >= retryMs) {
+      request.askedAt = now;
+      ask(request.round);
     }
   }
 
   failAll(failure: RequestFailure): void {
-    const reads = [...(this.#question?.reads ?? []), ...this.#waiting];
-    this.#question = undefined;
+    const reads = [...(this.#request?.reads ?? []), ...this.#waiting];
+    this.#request = undefined;
     this.#waiting = [];
     for (const resolve of reads) resolve({ ok: false, failure });
   }
 
-  #fail({ reads, fails }: Question, failure: RequestFailure): void {
-    this.#waiting = [...reads.slice(fails), ...this.#waiting];
-    this.#end(reads.slice(0, fails), { ok: false, failure });
+  #fail({ reads, fails: failCount }: ReadIndexRequest, failure: RequestFailure): void {
+    this.#waiting = [...reads.slice(failCount), ...this.#waiting];
+    this.#finishRequest(reads.slice(0, failCount), { ok: false, failure });
   }
 
   /** Resolves `reads`, then starts one request for all waiting reads. */
-  #end(reads: readonly Resolve[], outcome: ReadOutcome): void {
-    this.#lastRound = this.#question?.round;
-    this.#question = undefined;
+  #finishRequest(reads: readonly Resolve[], outcome: ReadOutcome): void {
+    this.#lastRound = this.#request?.round;
+    this.#request = undefined;
     for (const resolve of reads) resolve(outcome);
-    this.#begin(Infinity);
+    this.#startRequest(Infinity);
   }
 }

@@ -20,7 +20,7 @@ export type EtcdServerOptions = {
   readonly makeTransport: (events: TransportEvents) => Transport;
   readonly raft: Omit<RaftConfig, 'id'>;
   /** Creates the Raft core, for callers that need to observe it. Defaults to a plain `RaftNode`. */
-  readonly makeCore?: (...given: ConstructorParameters<typeof RaftNode>) => RaftNode;
+  readonly makeCore?: (...args: ConstructorParameters<typeof RaftNode>) => RaftNode;
   readonly tickMs: number;
   readonly snapshotCount: number;
   /** How many entries the log retains after a snapshot. Defaults to `keptEntries` in storage.ts. */

@@ -65,9 +65,9 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   readonly #knownPeers: KnownPeers;
   /** The time at which each connected peer connected. */
   readonly #upSince = new Map<NodeId, number>();
-  readonly #heldConnections: HeldConnections;
+  readonly #connectionUptime: HeldConnections;
   /** Peers whose process has exited. */
-  readonly #ended = new Set<NodeId>();
+  readonly #exitedPeers = new Set<NodeId>();
   #isStarted = false;
   #stopping = false;
 
@@ -82,13 +82,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     const self = recovered.identity.memberId;
     const electionTimeoutMs = options.raft.electionTicks * options.tickMs;
     const timeoutMs = requestMsMax(electionTimeoutMs);
-    const paces = pacesOf(options.failover, electionTimeoutMs);
+    const timing = pacesOf(options.failover, electionTimeoutMs);
     const schedule = this.#schedule;
     this.#options = { ...options, recovered: withoutContent(recovered) };
     this.clusterId = recovered.identity.clusterId;
     this.memberId = self;
     this.stats = new RaftStats(clock, { heartbeatMs: options.tickMs, metrics });
-    this.#heldConnections = new HeldConnections(
+    this.#connectionUptime = new HeldConnections(
       clock,
       silenceMsOf(options.failover, electionTimeoutMs),
     );
@@ -117,7 +117,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     if (snapshot !== undefined) applier.restore(snapshot.meta, snapshot.chunks);
 
     // The Raft core and the peer transport.
-    const config = { ...options.raft, ...paces.elections, id: self };
+    const config = { ...options.raft, ...timing.elections, id: self };
     const state = { hardState, entries, snapshot: snapshot?.meta };
     const core = options.makeCore?.(config, state) ?? new RaftNode(config, state);
     this.#core = core;
@@ -128,8 +128,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     gate.look(entries);
 
     // The components that serve clients: writes, reads and membership changes.
-    const asEtcd = options.failover === 'etcd';
-    const limits = { timeoutMs, resendMs: paces.resendMs, asEtcd, pendingBytesMax };
+    const emulatesEtcd = options.failover === 'etcd';
+    const limits = { timeoutMs, resendMs: timing.resendMs, asEtcd: emulatesEtcd, pendingBytesMax };
     const proposals = new Proposals({ session, clock, limits, metrics });
     this.#proposals = proposals;
     let round = session;
@@ -137,11 +137,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       clock,
       timeoutMs,
       nextRound: () => (round += 1),
-      ask: (asked: number) => this.#leaderReads.ask(asked),
+      ask: (readRound: number) => this.#leaderReads.ask(readRound),
       appliedIndex: () => applier.appliedIndex,
       metrics,
     };
-    const reads = new ReadBarrier({ ...readOptions, retryMs: paces.readRetryMs });
+    const reads = new ReadBarrier({ ...readOptions, retryMs: timing.readRetryMs });
     const etcdReads = options.failover === 'etcd' ? new EtcdReads(readOptions) : undefined;
     const v3Reads = etcdReads ?? reads;
     this.#allReads = new Set([reads, v3Reads]);
@@ -162,13 +162,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       schedule,
       sendToLeader: (leader, request) => this.#forwardedChanges.send(leader, request),
       connected: (id) => transport.connected(id),
-      heldMs: (id) => this.#heldConnections.heldMs(id),
+      heldMs: (id) => this.#connectionUptime.heldMs(id),
     });
     this.#changes = changes;
 
     // Forwarding to the leader, and failover when the leader is lost.
     const upSince = this.#upSince;
-    const parts = {
+    const failoverDependencies = {
       clock,
       core,
       electionTimeoutMs,
@@ -179,16 +179,18 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       reads,
     };
     this.#failover =
-      etcdReads === undefined ? new QuickFailover(parts) : new EtcdFailover(parts, etcdReads);
+      etcdReads === undefined
+        ? new QuickFailover(failoverDependencies)
+        : new EtcdFailover(failoverDependencies, etcdReads);
     this.#proposer = new Proposer({
       core,
       proposals,
       gate,
       transport,
-      handsOn: asEtcd,
+      handsOn: emulatesEtcd,
       accepts: (data) => applier.accepts(data),
       isSaving: () => this.#host.isSaving,
-      asksAgain: (sequence, wasHere) => this.#failover.asksAgain(sequence, wasHere),
+      asksAgain: (sequence, isLocal) => this.#failover.asksAgain(sequence, isLocal),
     });
     this.#forwardedChanges = new ForwardedChanges({ transport, changes });
 
@@ -223,7 +225,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       storage,
       logger,
       host: this.#host,
-      leadElsewhere: () => this.#leadElsewhere(electionTimeoutMs),
+      leadElsewhere: () => this.#transferLeadership(electionTimeoutMs),
     });
 
     this.backend = new MemberBackend({
@@ -237,7 +239,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
       leadership,
       stats: this.stats,
       linkTo: (id) => {
-        if (this.#ended.has(id)) return 'ended';
+        if (this.#exitedPeers.has(id)) return 'ended';
         return transport.isSilent?.(id) === true ? 'silent' : (upSince.get(id) ?? 'silent');
       },
       isPublished: () => this.#housekeeping.isPublished,
@@ -261,9 +263,11 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   /** Whether there is no leader and too few members are connected to elect one. */
   get isAlone(): boolean {
     const { leader, voters } = this.#core;
-    const here = [...voters].filter((id) => id === this.memberId || this.transport.connected(id));
+    const reachable = [...voters].filter(
+      (id) => id === this.memberId || this.transport.connected(id),
+    );
     // A member that is joining a cluster does not know any voters yet.
-    return leader === undefined && voters.size > 0 && here.length <= voters.size / 2;
+    return leader === undefined && voters.size > 0 && reachable.length <= voters.size / 2;
   }
 
   /** Applies the recovered log and starts ticking. */
@@ -278,13 +282,13 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
    * Transfers leadership if this member is the leader, so that the cluster need not wait for an
    * election timeout. Resolves when another member is the leader, or after `timeoutMs`.
    */
-  async handOver(withinMs: number): Promise<void> {
+  async handOver(timeoutMs: number): Promise<void> {
     this.#stopping = true;
     // etcd picks the longest-connected peer, polls once per tick, and keeps serving clients in the
     // meantime.
     const { failover, tickMs } = this.#options;
-    const asEtcd = failover === 'etcd' ? { upSince: this.#upSince, lookMs: tickMs } : {};
-    await this.#leadElsewhere(withinMs, asEtcd);
+    const transferOptions = failover === 'etcd' ? { upSince: this.#upSince, lookMs: tickMs } : {};
+    await this.#transferLeadership(timeoutMs, transferOptions);
   }
 
   /** Stops everything except the storage. Pending requests fail. */
@@ -313,10 +317,10 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
 
   /** Called before each iteration of the host loop. */
   beforeTurn(): void {
-    const isNew = this.#core.leader !== undefined && !this.#leadership.isNoted(this.#core);
+    const hasNewLeader = this.#core.leader !== undefined && !this.#leadership.isNoted(this.#core);
     // In `quick` mode, all pending requests are resent once the new leader is recorded. Anything
     // sent now would be sent twice.
-    if (isNew && this.#options.failover === 'quick') return;
+    if (hasNewLeader && this.#options.failover === 'quick') return;
     this.#proposer.flush();
     for (const reads of this.#allReads) reads.flush();
     // With a stale membership, a leader would validate changes against it and make a removed member
@@ -459,8 +463,8 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onPeerUp(node: NodeId, level?: number): void {
     this.#options.logger.info('peer is connected', { peer: node });
     this.#upSince.set(node, this.#options.clock.now());
-    this.#heldConnections.up(node);
-    this.#ended.delete(node);
+    this.#connectionUptime.up(node);
+    this.#exitedPeers.delete(node);
     if (level !== undefined) this.#gate.connected(node, level);
     this.#core.reportReachable(node);
     this.#campaignEarly();
@@ -470,7 +474,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   onPeerDown(node: NodeId, reason: PeerDownReason): void {
     this.#options.logger.info('peer is gone', { peer: node, reason });
     this.#upSince.delete(node);
-    this.#heldConnections.down(node, reason);
+    this.#connectionUptime.down(node, reason);
     this.#gate.disconnected(node);
     this.stats.onUnreachable(node);
     this.#core.reportUnreachable(node);
@@ -479,7 +483,7 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
     // anymore. The core checks that the peer was the leader and whether an early election is
     // allowed. The rules for logs, terms and votes are unaffected.
     if (reason === 'refused') {
-      this.#ended.add(node);
+      this.#exitedPeers.add(node);
       this.#core.leaderLost(node);
     }
     this.#host.schedule();
@@ -500,26 +504,33 @@ export class EtcdServer implements HostListener, TransportEvents, ApplyListener 
   };
 
   #failAll(): void {
-    const parts = [this.#proposals, ...this.#allReads, this.#changes];
-    for (const part of parts) part.failAll('E_RAFT_STOPPED');
+    const queues = [this.#proposals, ...this.#allReads, this.#changes];
+    for (const queue of queues) queue.failAll('E_RAFT_STOPPED');
   }
 
-  #leadElsewhere(
-    withinMs: number,
-    more: Pick<Parameters<typeof handOver>[0], 'upSince' | 'lookMs'> = {},
+  #transferLeadership(
+    timeoutMs: number,
+    transferOptions: Pick<Parameters<typeof handOver>[0], 'upSince' | 'lookMs'> = {},
   ): Promise<void> {
     const { clock } = this.#options;
     const schedule = (): void => this.#host.schedule();
     // Flush now, because nothing can be appended once the transfer has started.
     this.#proposer.flush(false);
     const { transport } = this;
-    return handOver({ core: this.#core, transport, clock, schedule, withinMs, ...more });
+    return handOver({
+      core: this.#core,
+      transport,
+      clock,
+      schedule,
+      withinMs: timeoutMs,
+      ...transferOptions,
+    });
   }
 
   #campaignEarly(): void {
     const { leader, role } = this.#core;
-    const isLed = this.#leadership.seen || leader !== undefined;
-    if (isLed || this.#stopping || role !== 'follower') return;
+    const hasSeenLeader = this.#leadership.seen || leader !== undefined;
+    if (hasSeenLeader || this.#stopping || role !== 'follower') return;
     const connected = (id: NodeId): boolean => this.transport.connected(id);
     if (!goesFirst(this.memberId, this.#core.voters, connected)) return;
     this.#core.campaign();

@@ -23,7 +23,7 @@ export interface FailoverRules {
    * Handles a proposal that the leader did not append. `isLocal` is true if this member is that
    * leader. Returns true if the proposal will be sent to the current leader at the next tick.
    */
-  asksAgain(sequence: number, wasHere: boolean): boolean;
+  asksAgain(sequence: number, isLocal: boolean): boolean;
   /** Returns the failure to report for a proposal that timed out. */
   causeOf(proposal: Unanswered): RequestFailure;
   /** Returns the failure to report for a read that timed out. */
@@ -42,7 +42,7 @@ export type FailoverParts = {
   readonly reads: ReadBarrier;
 };
 
-export type Paces = {
+export type FailoverTiming = {
   readonly elections: Partial<Pick<RaftConfig, 'quickAttempts'>>;
   /** How long a proposal waits for a response before it is resent to the leader. */
   readonly resendMs: number;
@@ -50,7 +50,7 @@ export type Paces = {
   readonly readRetryMs: number | undefined;
 };
 
-export function pacesOf(failover: Failover, electionTimeoutMs: number): Paces {
+export function pacesOf(failover: Failover, electionTimeoutMs: number): FailoverTiming {
   return failover === 'quick'
     ? { elections: {}, resendMs: 2 * electionTimeoutMs, readRetryMs: electionTimeoutMs }
     : { elections: { quickAttempts: 0 }, resendMs: Infinity, readRetryMs: undefined };
@@ -67,14 +67,14 @@ export function silenceMsOf(failover: Failover, electionTimeoutMs: number): numb
 
 /** Retries every request that may have been lost, so clients notice only a delay. */
 export class QuickFailover implements FailoverRules {
-  readonly #parts: FailoverParts;
+  readonly #dependencies: FailoverParts;
 
-  constructor(parts: FailoverParts) {
-    this.#parts = parts;
+  constructor(dependencies: FailoverParts) {
+    this.#dependencies = dependencies;
   }
 
   leaderLost(): void {
-    this.#parts.reads.failAllRounds();
+    this.#dependencies.reads.failAllRounds();
   }
 
   leaderFound(): void {
@@ -82,28 +82,32 @@ export class QuickFailover implements FailoverRules {
   }
 
   leaderUnreachable(): void {
-    const { proposals, changes, reads } = this.#parts;
+    const { proposals, changes, reads } = this.#dependencies;
     proposals.requeueAll();
     changes.resend();
     reads.failAllRounds();
   }
 
   asksAgain(sequence: number): boolean {
-    this.#parts.proposals.requeue(sequence);
+    this.#dependencies.proposals.requeue(sequence);
     return true;
   }
 
   causeOf({ startedAt, sentAt }: Unanswered): RequestFailure {
-    const { leaderlessSince, leaderSince } = this.#parts.leadership;
+    const { leaderlessSince, leaderSince } = this.#dependencies.leadership;
     if (leaderlessSince !== undefined) {
       return sentAt !== undefined ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_NO_LEADER';
     }
-    const isOfLoss = beganBefore(startedAt, leaderSince, this.#parts.electionTimeoutMs);
-    return isOfLoss ? 'E_RAFT_TIMEOUT_LEADER_FAILED' : 'E_RAFT_TIMEOUT';
+    const isDueToLeaderLoss = startedShortlyBeforeElection(
+      startedAt,
+      leaderSince,
+      this.#dependencies.electionTimeoutMs,
+    );
+    return isDueToLeaderLoss ? 'E_RAFT_TIMEOUT_LEADER_FAILED' : 'E_RAFT_TIMEOUT';
   }
 
   causeOfRead(): RequestFailure {
-    const { leaderlessSince } = this.#parts.leadership;
+    const { leaderlessSince } = this.#dependencies.leadership;
     return leaderlessSince === undefined ? 'E_RAFT_TIMEOUT' : 'E_RAFT_NO_LEADER';
   }
 }
@@ -114,18 +118,18 @@ export class QuickFailover implements FailoverRules {
  * requests that it had received. (etcd 3.6, etcdserver/v3_server.go, rafthttp/peer.go)
  */
 export class EtcdFailover implements FailoverRules {
-  readonly #parts: FailoverParts;
+  readonly #dependencies: FailoverParts;
   readonly #etcdReads: EtcdReads;
   /** When this member last became leader. Only the new leader tells its clients that the previous leader failed. */
   #electedAt: number | undefined;
 
-  constructor(parts: FailoverParts, etcdReads: EtcdReads) {
-    this.#parts = parts;
+  constructor(dependencies: FailoverParts, etcdReads: EtcdReads) {
+    this.#dependencies = dependencies;
     this.#etcdReads = etcdReads;
   }
 
   leaderLost(): void {
-    const { proposals, reads } = this.#parts;
+    const { proposals, reads } = this.#dependencies;
     proposals.loseQueued();
     // Proposals that the lost leader received may still be applied much later.
     proposals.beginSession();
@@ -133,7 +137,7 @@ export class EtcdFailover implements FailoverRules {
   }
 
   leaderFound(): void {
-    const { core, clock, leadership } = this.#parts;
+    const { core, clock, leadership } = this.#dependencies;
     if (core.role === 'leader') this.#electedAt = clock.now();
     // The first election is not a leader change, because etcd does not serve clients before it.
     if (leadership.changes > 1) this.#etcdReads.leaderChanged();
@@ -143,11 +147,11 @@ export class EtcdFailover implements FailoverRules {
     // Do nothing, because the leader may come back before another one is elected.
   }
 
-  asksAgain(sequence: number, wasHere: boolean): boolean {
-    const { proposals } = this.#parts;
+  asksAgain(sequence: number, isLocal: boolean): boolean {
+    const { proposals } = this.#dependencies;
     const data = proposals.dataOf(sequence);
     // Only local v3 clients get an error. v2 clients and the clients of other members are not notified.
-    if (wasHere && data !== undefined && isOfV3(data)) proposals.refuse(sequence, 'E_RAFT_DROPPED');
+    if (isLocal && data !== undefined && isOfV3(data)) proposals.refuse(sequence, 'E_RAFT_DROPPED');
     return false;
   }
 
@@ -158,8 +162,8 @@ export class EtcdFailover implements FailoverRules {
   }
 
   causeOfRead(startedAt: number): RequestFailure {
-    const { core, electionTimeoutMs, upSince } = this.#parts;
-    if (beganBefore(startedAt, this.#electedAt, electionTimeoutMs)) {
+    const { core, electionTimeoutMs, upSince } = this.#dependencies;
+    if (startedShortlyBeforeElection(startedAt, this.#electedAt, electionTimeoutMs)) {
       return 'E_RAFT_TIMEOUT_LEADER_FAILED';
     }
     const { leader, role, voters } = core;
@@ -168,13 +172,13 @@ export class EtcdFailover implements FailoverRules {
     // to the leader.
     const peers = role === 'leader' ? [...voters] : [leader];
     const needed = role === 'leader' ? Math.floor(voters.size / 2) : 1;
-    const there = peers.filter((id) => (upSince.get(id) ?? Infinity) < startedAt).length;
-    return there < needed ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_TIMEOUT';
+    const connectedCount = peers.filter((id) => (upSince.get(id) ?? Infinity) < startedAt).length;
+    return connectedCount < needed ? 'E_RAFT_TIMEOUT_CONNECTION_LOST' : 'E_RAFT_TIMEOUT';
   }
 }
 
 /** Whether a request started within two election timeouts before `electedAt`. */
-function beganBefore(
+function startedShortlyBeforeElection(
   startedAt: number,
   electedAt: number | undefined,
   electionTimeoutMs: number,

@@ -22,27 +22,27 @@ export type FeatureGateOptions = {
 };
 
 /** Other members recognize a rejected v3 command by the first of these prefixes. */
-const refusalBegins = {
+const rejectionPrefixes = {
   [entryLevel.v3]: 'the v3 API begins when all members serve it; not yet: ',
   [entryLevel.learners]:
     'learners can be added once all members support them; not yet supported by: ',
 } as const;
 
-type GatedLevel = keyof typeof refusalBegins;
+type GatedLevel = keyof typeof rejectionPrefixes;
 
 export class FeatureGate {
   readonly #options: FeatureGateOptions;
   /** The level that each connected peer reported on its current connection. */
-  readonly #said = new Map<NodeId, number>();
+  readonly #reportedLevels = new Map<NodeId, number>();
   /** The level that every member must support, given the entries in the log and the applied state. */
-  #reached: number = entryLevel.v2;
+  #requiredLevel: number = entryLevel.v2;
 
   constructor(options: FeatureGateOptions) {
     this.#options = options;
   }
 
   static isRefusal(reason: string): boolean {
-    return reason.startsWith(refusalBegins[entryLevel.v3]);
+    return reason.startsWith(rejectionPrefixes[entryLevel.v3]);
   }
 
   /**
@@ -50,50 +50,51 @@ export class FeatureGate {
    * entries are sent to any peer.
    */
   look(entries: readonly Entry[]): void {
-    if (this.#reached === entryLevel.learners) return;
+    if (this.#requiredLevel === entryLevel.learners) return;
     const level = Math.max(this.#appliedLevel(), levelOfEntries(entries));
-    if (level <= this.#reached) return;
-    this.#reached = level;
-    const what = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
-    this.#options.logger.info(`the cluster ${what}: members need ${startWithV3} from now on`);
+    if (level <= this.#requiredLevel) return;
+    this.#requiredLevel = level;
+    const feature = level === entryLevel.v3 ? 'contains v3 data' : 'has learners';
+    this.#options.logger.info(`the cluster ${feature}: members need ${startWithV3} from now on`);
     this.#options.onLevel(level);
   }
 
   connected(node: NodeId, level: number): void {
-    this.#said.set(node, level);
+    this.#reportedLevels.set(node, level);
   }
 
   disconnected(node: NodeId): void {
-    this.#said.delete(node);
+    this.#reportedLevels.delete(node);
   }
 
   /** Returns the reason why a leader may not yet propose an entry of `level`, or undefined if it may. */
   whyNot(level: GatedLevel = entryLevel.v3): string | undefined {
-    if (this.#reached >= level) return undefined;
+    if (this.#requiredLevel >= level) return undefined;
     const { members, appliedTerm } = this.#options.applier;
     // A new leader may not have applied what the members published under the previous leader.
     const isUpToDate = appliedTerm === this.#options.term();
     const hasStarted = (id: NodeId): boolean =>
-      this.#said.has(id) || members.understands(id) !== undefined;
-    const behind = members
+      this.#reportedLevels.has(id) || members.understands(id) !== undefined;
+    const unsupportedMembers = members
       .list()
       .filter(({ id }) => !this.serves(id, level) && (hasStarted(id) || !isUpToDate));
-    return behind.length === 0
+    return unsupportedMembers.length === 0
       ? undefined
-      : `${refusalBegins[level]}${behind.map(nameOf).join(', ')}`;
+      : `${rejectionPrefixes[level]}${unsupportedMembers.map(formatMemberName).join(', ')}`;
   }
 
   /** Whether the member is known to support entries of `level`. */
   serves(id: NodeId, level: GatedLevel = entryLevel.v3): boolean {
-    const { self, level: own, applier } = this.#options;
-    const known = id === self ? own : (this.#said.get(id) ?? applier.members.levelOf(id));
-    return known >= level;
+    const { self, level: localLevel, applier } = this.#options;
+    const memberLevel =
+      id === self ? localLevel : (this.#reportedLevels.get(id) ?? applier.members.levelOf(id));
+    return memberLevel >= level;
   }
 
   /** Formats the error for a follower's client when the leader `id` does not support the request. */
   refusalOf(id: NodeId, level: GatedLevel = entryLevel.v3): string {
     const member = this.#options.applier.members.get(id);
-    return `${refusalBegins[level]}${member === undefined ? id : nameOf(member)}`;
+    return `${rejectionPrefixes[level]}${member === undefined ? id : formatMemberName(member)}`;
   }
 
   #appliedLevel(): number {
@@ -103,6 +104,6 @@ export class FeatureGate {
   }
 }
 
-function nameOf({ id, name }: Member): string {
+function formatMemberName({ id, name }: Member): string {
   return name === '' ? `${id} (has not started)` : name;
 }

@@ -32,8 +32,8 @@ export class ForwardedChanges {
   take(from: NodeId, { requestId, change }: HostMessage & { kind: 'proposeChange' }): void {
     const { changes, transport } = this.#options;
     const request = readChangeRequest(JSON.parse(Buffer.from(change).toString('utf8')));
-    changes.take(request, (refusal) => {
-      const error = { code: refusal.kind, message: JSON.stringify(refusal) };
+    changes.take(request, (rejection) => {
+      const error = { code: rejection.kind, message: JSON.stringify(rejection) };
       transport.sendHost(from, { kind: 'changeAnswer', requestId, error });
     });
   }
@@ -47,11 +47,11 @@ export class ForwardedChanges {
 /** Throws on any request that a Corral member would not send. */
 function readChangeRequest(parsed: unknown): ChangeRequest {
   const { kind, id, peerUrls, session, sequence } = (parsed ?? {}) as Partial<ChangeRequest>;
-  const isChange = kind !== undefined && changeKinds.includes(kind);
-  const isMember = typeof id === 'string' && /^[0-9a-f]{1,16}$/.test(id);
+  const hasKind = kind !== undefined && changeKinds.includes(kind);
+  const hasMemberId = typeof id === 'string' && /^[0-9a-f]{1,16}$/.test(id);
   const hasUrls = Array.isArray(peerUrls) && peerUrls.every((url) => typeof url === 'string');
-  const hasIdentity = Number.isSafeInteger(session) && Number.isSafeInteger(sequence);
-  if (!isChange || !isMember || !hasUrls || !hasIdentity) {
+  const hasRequestId = Number.isSafeInteger(session) && Number.isSafeInteger(sequence);
+  if (!hasKind || !hasMemberId || !hasUrls || !hasRequestId) {
     throw new RequestCodecError('E_REQUEST_BYTES', 'not a change of membership');
   }
   return { kind, id, peerUrls, session: Number(session), sequence: Number(sequence) };

@@ -16,15 +16,15 @@ export type FullDiskOptions = {
 export class FullDisk {
   readonly #options: FullDiskOptions;
   #isFull = false;
-  #handsOver = false;
+  #isTransferring = false;
 
   constructor(options: FullDiskOptions) {
     this.#options = options;
     options.storage.onSpace((state) => {
       this.#isFull = state === 'full';
-      const told = this.#isFull ? 'disk is full: writes are refused' : 'disk has space again';
-      options.logger.warn(told);
-      if (this.#isFull) this.#handOver();
+      const message = this.#isFull ? 'disk is full: writes are refused' : 'disk has space again';
+      options.logger.warn(message);
+      if (this.#isFull) this.#startTransfer();
     });
   }
 
@@ -38,14 +38,14 @@ export class FullDisk {
    * rotate pointlessly when all disks are full.
    */
   tick(): void {
-    if (this.#isFull && this.#options.host.isSaving) this.#handOver();
+    if (this.#isFull && this.#options.host.isSaving) this.#startTransfer();
   }
 
-  #handOver(): void {
-    if (this.#handsOver) return;
-    this.#handsOver = true;
+  #startTransfer(): void {
+    if (this.#isTransferring) return;
+    this.#isTransferring = true;
     void this.#options.leadElsewhere().finally(() => {
-      this.#handsOver = false;
+      this.#isTransferring = false;
     });
   }
 }

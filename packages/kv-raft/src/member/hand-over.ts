@@ -23,7 +23,9 @@ export async function handOver(options: {
   const rank = (id: NodeId, match: number): number => upSince?.get(id) ?? -match;
   const best = [...core.status().progress]
     .filter(([id]) => core.voters.has(id) && transport.connected(id))
-    .sort(([a, one], [b, other]) => rank(a, one.match) - rank(b, other.match))[0];
+    .sort(
+      ([a, progressA], [b, progressB]) => rank(a, progressA.match) - rank(b, progressB.match),
+    )[0];
   if (core.role === 'leader' && best !== undefined) await handOverTo(best[0], options);
 }
 

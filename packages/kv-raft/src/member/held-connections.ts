@@ -10,17 +10,17 @@ export const silenceMsMax = 300_000;
 
 export class HeldConnections {
   readonly #clock: Clock;
-  readonly #restMs: number;
+  readonly #graceMs: number;
   readonly #peers = new Map<NodeId, { readonly since: number; silentSince: number }>();
 
   /** `silenceMs` is how long a peer has already been silent when the transport reports it as silent. */
   constructor(clock: Clock, silenceMs: number) {
     this.#clock = clock;
-    this.#restMs = silenceMsMax - silenceMs;
+    this.#graceMs = silenceMsMax - silenceMs;
   }
 
   up(id: NodeId): void {
-    const since = this.#held(id)?.since ?? this.#clock.now();
+    const since = this.#findConnection(id)?.since ?? this.#clock.now();
     this.#peers.set(id, { since, silentSince: Infinity });
   }
 
@@ -32,13 +32,13 @@ export class HeldConnections {
 
   /** Returns undefined if the peer is not connected. */
   heldMs(id: NodeId): number | undefined {
-    const peer = this.#held(id);
+    const peer = this.#findConnection(id);
     return peer && this.#clock.now() - peer.since;
   }
 
-  #held(id: NodeId): { readonly since: number } | undefined {
+  #findConnection(id: NodeId): { readonly since: number } | undefined {
     const peer = this.#peers.get(id);
     if (peer === undefined) return undefined;
-    return this.#clock.now() - peer.silentSince >= this.#restMs ? undefined : peer;
+    return this.#clock.now() - peer.silentSince >= this.#graceMs ? undefined : peer;
   }
 }

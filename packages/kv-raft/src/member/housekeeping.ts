@@ -22,22 +22,22 @@ export type HousekeepingOptions = {
 };
 
 /** How often to check for expired keys (500 ms, as in etcd). */
-const expireEveryMs = 500;
+const expiryIntervalMs = 500;
 
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
-  readonly #member: HousekeepingOptions['options'];
-  #publishing = false;
+  readonly #serverOptions: HousekeepingOptions['options'];
+  #isPublishing = false;
   #isPublished = false;
-  #raising = false;
-  #compared = false;
-  #toldVersion = clusterVersion;
-  #expiring = false;
+  #isRaisingVersion = false;
+  #hasCheckedUrls = false;
+  #loggedVersion = clusterVersion;
+  #isExpiring = false;
   #lastExpireAt = 0;
 
   constructor(options: HousekeepingOptions) {
     this.#options = options;
-    this.#member = options.options;
+    this.#serverOptions = options.options;
   }
 
   /** Whether this process has seen its name and client URLs in the cluster state. */
@@ -49,7 +49,7 @@ export class Housekeeping {
     this.announce(leader);
     if (role === 'leader') this.#expireKeys();
     if (role === 'leader') this.#raiseVersion();
-    this.#tellVersion();
+    this.#logVersionChange();
   }
 
   /** Publishes this member's name and client URLs, unless the cluster state already has them. */
@@ -63,62 +63,74 @@ export class Housekeeping {
   startLeading(): void {
     const { applier, proposals } = this.#options;
     // Proposals from an earlier term as leader may be lost, and would take a long time to time out.
-    this.#expiring = false;
-    this.#raising = false;
+    this.#isExpiring = false;
+    this.#isRaisingVersion = false;
     if (applier.members.clusterVersion !== undefined) return;
     void proposals.add(clusterVersionCommand(clusterVersion)).then((outcome) => {
       if (!outcome.ok) return;
       const [major, minor] = clusterVersion.split('.');
-      this.#member.logger.info(`set the initial cluster version to ${major ?? ''}.${minor ?? ''}`);
+      this.#serverOptions.logger.info(
+        `set the initial cluster version to ${major ?? ''}.${minor ?? ''}`,
+      );
     });
   }
 
   /** The cluster version is the lowest version of all members, and never decreases. (etcd, server.go) */
   #raiseVersion(): void {
     const { applier, proposals } = this.#options;
-    const { logger } = this.#member;
+    const { logger } = this.#serverOptions;
     const { members } = applier;
-    const now = members.clusterVersion;
-    if (this.#raising || now === undefined) return;
+    const currentVersion = members.clusterVersion;
+    if (this.#isRaisingVersion || currentVersion === undefined) return;
     const lowest = lowestVersion(members.list().map(({ id }) => members.understands(id)?.version));
-    if (lowest === undefined || !isBelow(now, lowest)) return;
-    this.#raising = true;
+    if (lowest === undefined || !isOlderVersion(currentVersion, lowest)) return;
+    this.#isRaisingVersion = true;
     void proposals.add(clusterVersionCommand(lowest)).then((outcome) => {
-      this.#raising = false;
-      if (outcome.ok) logger.info(`updated the cluster version from ${now} to ${lowest}`);
+      this.#isRaisingVersion = false;
+      if (outcome.ok)
+        logger.info(`updated the cluster version from ${currentVersion} to ${lowest}`);
     });
   }
 
   /** Logs etcd's exact message, which scripts wait for before they use the v3 API. */
-  #tellVersion(): void {
-    const { clusterVersion: now = clusterVersion } = this.#options.applier.members;
-    if (now === this.#toldVersion) return;
-    this.#toldVersion = now;
-    this.#member.logger.info(`enabled capabilities for version ${now.replace(/\.\d+$/, '')}`);
+  #logVersionChange(): void {
+    const { clusterVersion: currentVersion = clusterVersion } = this.#options.applier.members;
+    if (currentVersion === this.#loggedVersion) return;
+    this.#loggedVersion = currentVersion;
+    this.#serverOptions.logger.info(
+      `enabled capabilities for version ${currentVersion.replace(/\.\d+$/, '')}`,
+    );
   }
 
   #publish(): void {
     const { memberId: id, applier, proposals, clusterId } = this.#options;
-    const { name, advertiseClientUrls, v3, version = serverVersion, logger } = this.#member;
-    const understands = { level: levelWith(v3), version };
-    const own = applier.members.get(id);
-    if (own === undefined) return;
-    const wanted = [...advertiseClientUrls].sort();
-    const isKnown = sameUnderstanding(applier.members.understands(id), understands);
-    if (own.name === name && own.clientUrls.join() === wanted.join() && isKnown) {
-      if (!this.#compared) this.#warnOfSharedUrls(wanted);
-      this.#compared = true;
+    const { name, advertiseClientUrls, v3, version = serverVersion, logger } = this.#serverOptions;
+    const capabilities = { level: levelWith(v3), version };
+    const localMember = applier.members.get(id);
+    if (localMember === undefined) return;
+    const sortedUrls = [...advertiseClientUrls].sort();
+    const areCapabilitiesPublished = sameCapabilities(
+      applier.members.understands(id),
+      capabilities,
+    );
+    if (
+      localMember.name === name &&
+      localMember.clientUrls.join() === sortedUrls.join() &&
+      areCapabilitiesPublished
+    ) {
+      if (!this.#hasCheckedUrls) this.#warnOfSharedUrls(sortedUrls);
+      this.#hasCheckedUrls = true;
       this.#isPublished = true;
       return;
     }
-    if (this.#publishing) return;
-    this.#publishing = true;
+    if (this.#isPublishing) return;
+    this.#isPublishing = true;
     void proposals
-      .add(publishCommand({ id, name, clientUrls: wanted, understands }))
+      .add(publishCommand({ id, name, clientUrls: sortedUrls, understands: capabilities }))
       .then((outcome) => {
-        this.#publishing = false;
+        this.#isPublishing = false;
         if (!outcome.ok) return;
-        logger.info(`published {Name:${name} ClientURLs:[${wanted.join(' ')}]} to cluster`, {
+        logger.info(`published {Name:${name} ClientURLs:[${sortedUrls.join(' ')}]} to cluster`, {
           clusterId,
         });
       });
@@ -130,7 +142,7 @@ export class Housekeeping {
     for (const other of applier.members.list()) {
       const shared = clientUrls.filter((url) => other.clientUrls.includes(url));
       if (other.id === memberId || shared.length === 0) continue;
-      this.#member.logger.warn(
+      this.#serverOptions.logger.warn(
         'another member advertises the same client URLs; set a different ' +
           '-advertise-client-urls on each member, unless these URLs belong to a load ' +
           'balancer',
@@ -142,23 +154,23 @@ export class Housekeeping {
   /** Keys expire by the leader's clock. The entry carries the leader's time to all members. */
   #expireKeys(): void {
     const { applier, proposals } = this.#options;
-    const { clock } = this.#member;
-    if (this.#expiring || applier.store.expiringNodes === 0) return;
-    if (clock.now() - this.#lastExpireAt < expireEveryMs) return;
+    const { clock } = this.#serverOptions;
+    if (this.#isExpiring || applier.store.expiringNodes === 0) return;
+    if (clock.now() - this.#lastExpireAt < expiryIntervalMs) return;
     this.#lastExpireAt = clock.now();
-    this.#expiring = true;
+    this.#isExpiring = true;
     void proposals.add({ kind: 'expire', now: clock.wallTime() }).then(() => {
-      this.#expiring = false;
+      this.#isExpiring = false;
     });
   }
 }
 
 /** A v2-only member publishes neither level nor version, so its version is not compared. */
-function sameUnderstanding(
-  known: Understands | undefined,
+function sameCapabilities(
+  published: Understands | undefined,
   { level, version }: Understands,
 ): boolean {
-  return known?.level === level && (level === entryLevel.v2 || known.version === version);
+  return published?.level === level && (level === entryLevel.v2 || published.version === version);
 }
 
 /** Returns the lowest version with its patch number set to 0, or undefined if any version is unknown. */
@@ -166,14 +178,14 @@ function lowestVersion(versions: readonly (string | undefined)[]): string | unde
   let lowest: string | undefined;
   for (const version of versions) {
     if (version === undefined) return undefined;
-    if (lowest === undefined || isBelow(version, lowest)) lowest = version;
+    if (lowest === undefined || isOlderVersion(version, lowest)) lowest = version;
   }
   return lowest?.replace(/^(\d+\.\d+).*/, '$1.0');
 }
 
-function isBelow(one: string, other: string): boolean {
-  const [[a = 0, b = 0], [c = 0, d = 0]] = [one, other].map((text) =>
-    text.split('.').map(Number),
+function isOlderVersion(version: string, otherVersion: string): boolean {
+  const [[major = 0, minor = 0], [otherMajor = 0, otherMinor = 0]] = [version, otherVersion].map(
+    (text) => text.split('.').map(Number),
   ) as [number[], number[]];
-  return a < c || (a === c && b < d);
+  return major < otherMajor || (major === otherMajor && minor < otherMinor);
 }

@@ -9,12 +9,12 @@ export class LostDataError extends CodedError<'E_BOOTSTRAPPED_BEFORE'> {}
 
 /** Computes the ID of a founding member. `token` is the cluster token or the discovery URL. */
 export function memberId(peerUrls: readonly string[], token: string): NodeId {
-  return firstBytes([...peerUrls].sort().join('') + token);
+  return hashToId([...peerUrls].sort().join('') + token);
 }
 
 /** Computes the ID of a member that is added to a running cluster at `wallTime` (epoch milliseconds). */
 export function runtimeMemberId(peerUrls: readonly string[], wallTime: number): NodeId {
-  return firstBytes([...peerUrls].sort().join('') + String(Math.floor(wallTime / 1000)));
+  return hashToId([...peerUrls].sort().join('') + String(Math.floor(wallTime / 1000)));
 }
 
 /** Computes the cluster ID from the IDs of the founding members. */
@@ -22,7 +22,7 @@ export function clusterId(memberIds: readonly NodeId[]): string {
   const sorted = memberIds.map((id) => BigInt(`0x${id}`)).sort((a, b) => (a < b ? -1 : 1));
   const bytes = Buffer.alloc(8 * sorted.length);
   for (const [i, id] of sorted.entries()) bytes.writeBigUInt64BE(id, 8 * i);
-  return firstBytes(bytes);
+  return hashToId(bytes);
 }
 
 /**
@@ -33,14 +33,14 @@ export function clusterId(memberIds: readonly NodeId[]): string {
 export function clusterIdWithData(id: string, data: Iterable<Uint8Array>): string {
   const hash = createHash('sha1').update(id);
   for (const chunk of data) hash.update(chunk);
-  return idIn(hash.digest());
+  return digestToId(hash.digest());
 }
 
-function firstBytes(data: string | Buffer): string {
-  return idIn(createHash('sha1').update(data).digest());
+function hashToId(data: string | Buffer): string {
+  return digestToId(createHash('sha1').update(data).digest());
 }
 
-function idIn(digest: Buffer): string {
+function digestToId(digest: Buffer): string {
   return digest.readBigUInt64BE(0).toString(16);
 }
 

@@ -7,7 +7,7 @@ import { attributesPath, membersPath } from './members.js';
 import type { Members } from './members.js';
 import { pathSetBelow } from '../disk/request-codec.js';
 
-const publication = new RegExp(`^${attributesPath('([0-9a-f]+)')}$`);
+const attributesPathPattern = new RegExp(`^${attributesPath('([0-9a-f]+)')}$`);
 
 export type KnownPeersOptions = {
   readonly self: NodeId;
@@ -36,32 +36,32 @@ export class KnownPeers {
    * vote in the meantime.
    */
   look(entries: readonly Entry[]): boolean {
-    const before = this.#publishing.size;
+    const sizeBefore = this.#publishing.size;
     for (const entry of entries) {
       const id = publisherIn(entry);
       if (id !== undefined) this.#publishing.add(id);
     }
-    return this.#publishing.size > before;
+    return this.#publishing.size > sizeBefore;
   }
 
   /** Returns all peers, excluding this member. */
   list(): readonly PeerAddress[] {
     const { self, members, seeds } = this.#options;
-    const isThere = members.get(self) !== undefined;
+    const isSelfInLog = members.get(self) !== undefined;
     // Until the log includes this member, the membership in it is older than this member, and those
     // members may be gone or have moved. Add the seeds, which also know whether this member has
     // been removed since.
-    const peers = [...members.list(), ...(isThere ? [] : seeds)];
-    const known = new Map(
+    const peers = [...members.list(), ...(isSelfInLog ? [] : seeds)];
+    const peersById = new Map(
       peers.map(({ id, peerUrls }) => {
         const hasStarted = members.understands(id) !== undefined || this.#publishing.has(id);
         return [id, { id, peerUrls, hasStarted }];
       }),
     );
-    known.delete(self);
+    peersById.delete(self);
     // Removed members get no URLs, so that they are not dialed again.
     const leaving = [...this.#leaving.keys()].map((id) => ({ id, peerUrls: [] }));
-    return [...known.values(), ...leaving];
+    return [...peersById.values(), ...leaving];
   }
 
   /**
@@ -85,5 +85,5 @@ export class KnownPeers {
 
 /** Returns the member that publishes its URLs in this entry, if any. */
 export function publisherIn({ data }: Entry): NodeId | undefined {
-  return publication.exec(pathSetBelow(data, membersPath) ?? '')?.[1];
+  return attributesPathPattern.exec(pathSetBelow(data, membersPath) ?? '')?.[1];
 }

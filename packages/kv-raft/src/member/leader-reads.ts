@@ -17,7 +17,7 @@ export class LeaderReads {
    * Pending requests by the core's read ID. `from` is the requesting peer, and is undefined for a
    * local request.
    */
-  readonly #asked = new Map<number, { readonly from?: NodeId; readonly round: number }>();
+  readonly #pending = new Map<number, { readonly from?: NodeId; readonly round: number }>();
   #nextId = 1;
 
   constructor(options: LeaderReadsOptions) {
@@ -28,7 +28,7 @@ export class LeaderReads {
   ask(round: number): boolean {
     const { core, transport } = this.#options;
     const { leader, role } = core;
-    if (role === 'leader') return this.#askCore({ round });
+    if (role === 'leader') return this.#requestFromCore({ round });
     if (leader === undefined || !transport.connected(leader)) return false;
     transport.sendHost(leader, { kind: 'readIndex', round });
     return true;
@@ -39,7 +39,7 @@ export class LeaderReads {
    * on that (`askerConfirms`).
    */
   askedBy(from: NodeId, round: number): void {
-    if (!this.#askCore({ from, round })) this.#answer(from, round, undefined);
+    if (!this.#requestFromCore({ from, round })) this.#respond(from, round, undefined);
   }
 
   /**
@@ -47,11 +47,11 @@ export class LeaderReads {
    * if the request failed.
    */
   answered(id: number, index: number | undefined): void {
-    const asked = this.#asked.get(id);
-    if (asked === undefined) return;
-    this.#asked.delete(id);
-    const { from, round } = asked;
-    if (from !== undefined) this.#answer(from, round, index);
+    const request = this.#pending.get(id);
+    if (request === undefined) return;
+    this.#pending.delete(id);
+    const { from, round } = request;
+    if (from !== undefined) this.#respond(from, round, index);
     else this.confirmed(round, index);
   }
 
@@ -63,15 +63,15 @@ export class LeaderReads {
     }
   }
 
-  #askCore(asked: { readonly from?: NodeId; readonly round: number }): boolean {
+  #requestFromCore(request: { readonly from?: NodeId; readonly round: number }): boolean {
     const id = this.#nextId++;
-    this.#asked.set(id, asked);
-    if (this.#options.core.requestRead(id, asked.from).ok) return true;
-    this.#asked.delete(id);
+    this.#pending.set(id, request);
+    if (this.#options.core.requestRead(id, request.from).ok) return true;
+    this.#pending.delete(id);
     return false;
   }
 
-  #answer(to: NodeId, round: number, index: number | undefined): void {
+  #respond(to: NodeId, round: number, index: number | undefined): void {
     this.#options.transport.sendHost(to, { kind: 'readIndexAnswer', round, index });
   }
 }

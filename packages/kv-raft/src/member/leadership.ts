@@ -40,15 +40,16 @@ export class Leadership {
    * changed. `lost` and `elected` can both be true.
    */
   note(soft: SoftState): { readonly lost: boolean; readonly found: boolean } | undefined {
-    const before = this.#soft;
+    const previous = this.#soft;
     this.#soft = soft;
-    const lost = soft.leader === undefined ? before.leader : undefined;
-    if (lost !== undefined) this.#logger.info('lost leader', { term: soft.term, leader: lost });
-    if (soft.vote !== before.vote || soft.term !== before.term) this.#noteVote(soft);
-    if (soft.leader === before.leader && soft.term === before.term) return undefined;
+    const lostLeader = soft.leader === undefined ? previous.leader : undefined;
+    if (lostLeader !== undefined)
+      this.#logger.info('lost leader', { term: soft.term, leader: lostLeader });
+    if (soft.vote !== previous.vote || soft.term !== previous.term) this.#logVote(soft);
+    if (soft.leader === previous.leader && soft.term === previous.term) return undefined;
     if (soft.leader === undefined) {
       this.leaderlessSince ??= this.#clock.now();
-      return { lost: before.leader !== undefined, found: false };
+      return { lost: previous.leader !== undefined, found: false };
     }
     this.leaderlessSince = undefined;
     this.leaderSince = this.#clock.now();
@@ -59,10 +60,10 @@ export class Leadership {
       leader: soft.leader,
       role: soft.role,
     });
-    return { lost: before.leader !== undefined, found: true };
+    return { lost: previous.leader !== undefined, found: true };
   }
 
-  #noteVote({ term, vote }: SoftState): void {
+  #logVote({ term, vote }: SoftState): void {
     if (vote === undefined) return;
     if (vote === this.#self) this.#logger.info('stands for election', { term });
     else this.#logger.info('votes', { term, candidate: vote });
@@ -80,6 +81,6 @@ export function goesFirst(
   connected: (id: NodeId) => boolean,
 ): boolean {
   const ids = [...voters].sort(compareIds);
-  const here = ids.filter((id) => id === self || connected(id));
-  return here[0] === self && here.length > ids.length / 2;
+  const reachable = ids.filter((id) => id === self || connected(id));
+  return reachable[0] === self && reachable.length > ids.length / 2;
 }

@@ -46,56 +46,56 @@ export type BackendParts = {
 export class MemberBackend implements Backend {
   readonly clusterId: string;
   readonly memberId: string;
-  readonly #parts: BackendParts;
+  readonly #components: BackendParts;
   readonly #startTime: number;
   readonly #startedAt: number;
 
-  constructor(parts: BackendParts) {
-    this.#parts = parts;
-    const { identity } = parts.options.recovered;
+  constructor(components: BackendParts) {
+    this.#components = components;
+    const { identity } = components.options.recovered;
     this.clusterId = identity.clusterId;
     this.memberId = identity.memberId;
-    this.#startTime = parts.options.clock.wallTime();
-    this.#startedAt = parts.options.clock.now();
+    this.#startTime = components.options.clock.wallTime();
+    this.#startedAt = components.options.clock.now();
   }
 
   get store(): Store {
-    return this.#parts.applier.store;
+    return this.#components.applier.store;
   }
 
   get auth(): AuthState {
-    return this.#parts.applier.auth;
+    return this.#components.applier.auth;
   }
 
   get failover(): Backend['failover'] {
-    return this.#parts.options.failover;
+    return this.#components.options.failover;
   }
 
   get versions(): Backend['versions'] {
-    const { version: server = serverVersion } = this.#parts.options;
-    return { server, cluster: this.#parts.applier.members.clusterVersion };
+    const { version: server = serverVersion } = this.#components.options;
+    return { server, cluster: this.#components.applier.members.clusterVersion };
   }
 
   get raft(): RaftView {
-    const { role } = this.#parts.core;
-    const { leaderlessSince } = this.#parts.leadership;
+    const { role } = this.#components.core;
+    const { leaderlessSince } = this.#components.leadership;
     return {
-      term: this.#parts.core.term,
-      appliedIndex: this.#parts.applier.appliedIndex,
-      commitIndex: this.#parts.core.commit,
-      leaderId: this.#parts.core.leader,
+      term: this.#components.core.term,
+      appliedIndex: this.#components.applier.appliedIndex,
+      commitIndex: this.#components.core.commit,
+      leaderId: this.#components.core.leader,
       leaderlessMs:
-        leaderlessSince === undefined ? 0 : this.#parts.options.clock.now() - leaderlessSince,
+        leaderlessSince === undefined ? 0 : this.#components.options.clock.now() - leaderlessSince,
       role: role === 'preCandidate' ? 'follower' : role,
     };
   }
 
   get isLearner(): boolean {
-    return this.#parts.applier.learners.has(this.memberId);
+    return this.#components.applier.learners.has(this.memberId);
   }
 
   get caughtUp(): boolean {
-    const { applier, options } = this.#parts;
+    const { applier, options } = this.#components;
     const { recovered, clock, raft, tickMs } = options;
     const { hardState, entries } = recovered;
     if (applier.appliedIndex < hardState.commit) return false;
@@ -109,11 +109,11 @@ export class MemberBackend implements Backend {
   }
 
   get isPublished(): boolean {
-    return this.#parts.isPublished();
+    return this.#components.isPublished();
   }
 
   async write(command: Command): Promise<WriteOutcome> {
-    const outcome = await this.#queue(command);
+    const outcome = await this.#propose(command);
     if (!outcome.ok) return outcome;
     // The v2 state machine returns a `CommandResult`.
     const result = outcome.answer as CommandResult | undefined;
@@ -121,110 +121,112 @@ export class MemberBackend implements Backend {
   }
 
   writeV3({ type, bytes }: V3Command): Promise<ProposalOutcome> {
-    return this.#queue({ kind: 'v3', type, bytes });
+    return this.#propose({ kind: 'v3', type, bytes });
   }
 
   readBarrier(): Promise<ReadOutcome> {
-    return this.#catchUp(this.#parts.reads);
+    return this.#waitForReadBarrier(this.#components.reads);
   }
 
   readBarrierV3(): Promise<ReadOutcome> {
-    return this.#catchUp(this.#parts.v3Reads);
+    return this.#waitForReadBarrier(this.#components.v3Reads);
   }
 
-  async #catchUp(reads: Reads): Promise<ReadOutcome> {
-    const log = this.#parts.options.quorumRead === 'log';
-    const asked = log ? this.#parts.proposals.add({ kind: 'barrier' }) : reads.wait();
-    this.#parts.schedule();
-    const outcome = await asked;
+  async #waitForReadBarrier(reads: Reads): Promise<ReadOutcome> {
+    const readsViaLog = this.#components.options.quorumRead === 'log';
+    const pending = readsViaLog
+      ? this.#components.proposals.add({ kind: 'barrier' })
+      : reads.wait();
+    this.#components.schedule();
+    const outcome = await pending;
     return outcome.ok ? { ok: true } : outcome;
   }
 
   members(): readonly Member[] {
-    return this.#parts.applier.members.list();
+    return this.#components.applier.members.list();
   }
 
   leader(): Member | undefined {
-    const { leader } = this.#parts.core;
-    return leader === undefined ? undefined : this.#parts.applier.members.get(leader);
+    const { leader } = this.#components.core;
+    return leader === undefined ? undefined : this.#components.applier.members.get(leader);
   }
 
   addMember(peerUrls: readonly string[]): Promise<MemberOutcome> {
-    return this.#add('add', peerUrls);
+    return this.#addMember('add', peerUrls);
   }
 
   addLearner(peerUrls: readonly string[]): Promise<MemberOutcome> {
-    return this.#add('addLearner', peerUrls);
+    return this.#addMember('addLearner', peerUrls);
   }
 
   promoteMember(id: string): Promise<MemberOutcome> {
-    return this.#parts.changes.ask({ kind: 'promote', id, peerUrls: [] });
+    return this.#components.changes.ask({ kind: 'promote', id, peerUrls: [] });
   }
 
   removeMember(id: string): Promise<MemberOutcome> {
-    return this.#parts.changes.ask({ kind: 'remove', id, peerUrls: [] });
+    return this.#components.changes.ask({ kind: 'remove', id, peerUrls: [] });
   }
 
   updateMember(id: string, peerUrls: readonly string[]): Promise<MemberOutcome> {
-    return this.#parts.changes.ask({ kind: 'update', id, peerUrls: [...peerUrls].sort() });
+    return this.#components.changes.ask({ kind: 'update', id, peerUrls: [...peerUrls].sort() });
   }
 
   isRemoved(id: string): boolean {
-    return this.#parts.applier.members.removed.has(id);
+    return this.#components.applier.members.removed.has(id);
   }
 
   linkTo(id: string): ReturnType<Backend['linkTo']> {
-    return this.#parts.linkTo(id);
+    return this.#components.linkTo(id);
   }
 
   moveLeader(id: string): Promise<boolean> {
-    const { core, options, schedule } = this.#parts;
-    const withinMs = options.raft.electionTicks * options.tickMs;
-    return handOverTo(id, { core, clock: options.clock, schedule, withinMs });
+    const { core, options, schedule } = this.#components;
+    const timeoutMs = options.raft.electionTicks * options.tickMs;
+    return handOverTo(id, { core, clock: options.clock, schedule, withinMs: timeoutMs });
   }
 
   selfStats(): SelfStats {
-    const who = {
-      name: this.#parts.options.name,
+    const identity = {
+      name: this.#components.options.name,
       id: this.memberId,
       startTime: this.#startTime,
-      leaderSince: this.#parts.leadership.leaderSinceWallTime,
+      leaderSince: this.#components.leadership.leaderSinceWallTime,
     };
-    return selfStatsView(who, this.#parts.stats);
+    return selfStatsView(identity, this.#components.stats);
   }
 
   followerStats(): readonly FollowerStats[] {
     const others = this.members().filter((member) => member.id !== this.memberId);
-    return this.#parts.stats.followers(others.map((member) => member.id));
+    return this.#components.stats.followers(others.map((member) => member.id));
   }
 
   counters(): ReadonlyMap<string, number> {
     return countersView({
-      status: this.#parts.core.status(),
-      leaderChanges: this.#parts.leadership.changes,
-      pendingProposals: this.#parts.proposals.size,
-      isRestoring: this.#parts.isRestoring(),
-      disk: this.#parts.options.storage.stats,
+      status: this.#components.core.status(),
+      leaderChanges: this.#components.leadership.changes,
+      pendingProposals: this.#components.proposals.size,
+      isRestoring: this.#components.isRestoring(),
+      disk: this.#components.options.storage.stats,
     });
   }
 
   raftStatus(): Readonly<Record<string, unknown>> {
-    return raftStatusView(this.#parts.core.status());
+    return raftStatusView(this.#components.core.status());
   }
 
   setLogLevel(level: 'debug' | 'info' | 'warn' | 'error'): void {
-    this.#parts.options.setLogLevel(level);
+    this.#components.options.setLogLevel(level);
   }
 
-  #add(kind: 'add' | 'addLearner', peerUrls: readonly string[]): Promise<MemberOutcome> {
-    const id = runtimeMemberId(peerUrls, this.#parts.options.clock.wallTime());
-    return this.#parts.changes.ask({ kind, id, peerUrls: [...peerUrls].sort() });
+  #addMember(kind: 'add' | 'addLearner', peerUrls: readonly string[]): Promise<MemberOutcome> {
+    const id = runtimeMemberId(peerUrls, this.#components.options.clock.wallTime());
+    return this.#components.changes.ask({ kind, id, peerUrls: [...peerUrls].sort() });
   }
 
-  #queue(request: Request): Promise<ProposalOutcome> {
-    if (this.#parts.diskFull()) return Promise.resolve({ ok: false, failure: 'E_DISK_FULL' });
-    const asked = this.#parts.proposals.add(request);
-    this.#parts.schedule();
-    return asked;
+  #propose(request: Request): Promise<ProposalOutcome> {
+    if (this.#components.diskFull()) return Promise.resolve({ ok: false, failure: 'E_DISK_FULL' });
+    const pending = this.#components.proposals.add(request);
+    this.#components.schedule();
+    return pending;
   }
 }

@@ -21,7 +21,7 @@ export type ChangeRequest = WantedChange & {
   readonly sequence: number;
 };
 
-type Asked = {
+type PendingChange = {
   readonly request: ChangeRequest;
   readonly startedAt: number;
   readonly resolve: (outcome: MemberOutcome) => void;
@@ -33,7 +33,10 @@ type Asked = {
 };
 
 /** A change that the leader queues until the core can accept it. */
-type Held = { readonly request: ChangeRequest; readonly answer: (refusal: MemberRefusal) => void };
+type QueuedChange = {
+  readonly request: ChangeRequest;
+  readonly answer: (rejection: MemberRefusal) => void;
+};
 
 export type MemberChangesOptions = {
   readonly self: NodeId;
@@ -59,7 +62,7 @@ export type MemberChangesOptions = {
   readonly heldMs: (id: NodeId) => number | undefined;
 };
 
-const heldMax = 64;
+const queuedChangesMax = 64;
 
 /**
  * The kind of log entry that starts each change. A new voter is first announced with `update`, and
@@ -75,10 +78,10 @@ const entryKinds: Readonly<Record<ChangeKind, MembershipChange['kind']>> = {
 
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
-  readonly #asked = new Map<number, Asked>();
-  #held: Held[] = [];
+  readonly #pending = new Map<number, PendingChange>();
+  #queued: QueuedChange[] = [];
   /** The learner whose promotion this member has proposed as leader. */
-  #promoted: NodeId | undefined;
+  #promotingId: NodeId | undefined;
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
@@ -94,23 +97,23 @@ export class MemberChanges {
     if (members.removed.has(change.id)) {
       return Promise.resolve({ ok: false, refusal: { kind: 'removed' } });
     }
-    const refusal = this.#whyUnhealthy(change);
-    if (refusal !== undefined) return Promise.resolve({ ok: false, refusal });
+    const rejection = this.#checkHealth(change);
+    if (rejection !== undefined) return Promise.resolve({ ok: false, refusal: rejection });
     return new Promise((resolve) => {
-      const asked = { request, startedAt: clock.now(), resolve, sent: false, resent: false };
-      this.#asked.set(sequence, { ...asked, refusal: undefined });
+      const pending = { request, startedAt: clock.now(), resolve, sent: false, resent: false };
+      this.#pending.set(sequence, { ...pending, refusal: undefined });
       schedule();
     });
   }
 
   /** Queues a change for this member to propose as leader. */
-  take(request: ChangeRequest, answer: (refusal: MemberRefusal) => void): void {
-    if (this.#held.length >= heldMax) {
-      answer({ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+  take(request: ChangeRequest, reject: (rejection: MemberRefusal) => void): void {
+    if (this.#queued.length >= queuedChangesMax) {
+      reject({ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' });
       return;
     }
-    if (this.#held.some((held) => sameRequest(held.request, request))) return;
-    this.#held.push({ request, answer });
+    if (this.#queued.some((queued) => sameRequest(queued.request, request))) return;
+    this.#queued.push({ request, answer: reject });
     this.#options.schedule();
   }
 
@@ -121,95 +124,95 @@ export class MemberChanges {
   flush(): void {
     const { core, gate, sendToLeader } = this.#options;
     const { leader } = core;
-    for (const asked of this.#asked.values()) {
-      if (asked.sent || leader === undefined) continue;
-      const { sequence } = asked.request;
-      const refuse = (refusal: MemberRefusal): void => this.refused(sequence, refusal);
+    for (const pending of this.#pending.values()) {
+      if (pending.sent || leader === undefined) continue;
+      const { sequence } = pending.request;
+      const reject = (rejection: MemberRefusal): void => this.refused(sequence, rejection);
       if (core.role === 'leader') {
-        asked.sent = true;
-        this.take(asked.request, refuse);
-      } else if (isOfLearners(asked.request) && !gate.serves(leader, entryLevel.learners)) {
+        pending.sent = true;
+        this.take(pending.request, reject);
+      } else if (isLearnerChange(pending.request) && !gate.serves(leader, entryLevel.learners)) {
         // An older leader would close the connection on a request that it does not support.
-        refuse(tooEarly(gate.refusalOf(leader, entryLevel.learners)));
+        reject(unsupportedRejection(gate.refusalOf(leader, entryLevel.learners)));
       } else {
-        asked.sent = sendToLeader(leader, asked.request);
+        pending.sent = sendToLeader(leader, pending.request);
       }
     }
     if (core.role === 'leader') {
-      this.#proposeHeld();
-      this.#countNewcomers();
+      this.#proposeQueued();
+      this.#addConnectedVoters();
     } else {
-      this.#held = [];
+      this.#queued = [];
     }
   }
 
   /** Marks all pending changes to be sent again, after the leader changed. */
   resend(): void {
-    for (const asked of this.#asked.values()) {
-      asked.resent ||= asked.sent;
-      asked.sent = false;
+    for (const pending of this.#pending.values()) {
+      pending.resent ||= pending.sent;
+      pending.sent = false;
     }
-    this.#held = [];
+    this.#queued = [];
   }
 
   /** Handles the leader's rejection of a local client's change. */
-  refused(sequence: number, refusal: MemberRefusal): void {
-    const asked = this.#asked.get(sequence);
-    if (asked === undefined) return;
-    if (this.#isBehind(asked, refusal)) {
-      asked.refusal = refusal;
+  refused(sequence: number, rejection: MemberRefusal): void {
+    const pending = this.#pending.get(sequence);
+    if (pending === undefined) return;
+    if (this.#shouldDeferRejection(pending, rejection)) {
+      pending.refusal = rejection;
       return;
     }
-    this.#asked.delete(sequence);
-    asked.resolve({ ok: false, refusal });
+    this.#pending.delete(sequence);
+    pending.resolve({ ok: false, refusal: rejection });
   }
 
   /** Called when this member has applied a change. */
   applied(change: MembershipChange): void {
-    if (change.kind === 'add' && change.node === this.#promoted) {
-      this.#promoted = undefined;
+    if (change.kind === 'add' && change.node === this.#promotingId) {
+      this.#promotingId = undefined;
       this.#options.metrics?.promotions.add();
     }
     // The changes queued after this one can be validated now.
-    if (this.#held.length > 0) this.#options.schedule();
+    if (this.#queued.length > 0) this.#options.schedule();
     const { session, sequence } = decodeChangeContext(change.context);
-    const asked = session === this.#options.session ? this.#asked.get(sequence) : undefined;
-    if (asked !== undefined) {
-      this.#asked.delete(sequence);
-      asked.resolve({ ok: true, member: this.#memberAfter(asked.request) });
+    const pending = session === this.#options.session ? this.#pending.get(sequence) : undefined;
+    if (pending !== undefined) {
+      this.#pending.delete(sequence);
+      pending.resolve({ ok: true, member: this.#resultingMember(pending.request) });
     }
-    this.#refuseAgain();
+    this.#retryDeferredRejections();
   }
 
   /** Called when a snapshot from the leader has replaced log entries, which may include membership changes. */
   restored(): void {
-    this.#refuseAgain();
+    this.#retryDeferredRejections();
   }
 
   expire(): void {
     const { clock, timeoutMs } = this.#options;
-    for (const [sequence, { startedAt, refusal }] of this.#asked) {
+    for (const [sequence, { startedAt, refusal: rejection }] of this.#pending) {
       if (clock.now() - startedAt < timeoutMs) continue;
-      this.#end(sequence, refusal ?? { kind: 'failed', failure: 'E_RAFT_TIMEOUT' });
+      this.#fail(sequence, rejection ?? { kind: 'failed', failure: 'E_RAFT_TIMEOUT' });
     }
   }
 
   failAll(failure: RequestFailure): void {
-    for (const sequence of [...this.#asked.keys()]) {
-      this.#end(sequence, { kind: 'failed', failure });
+    for (const sequence of [...this.#pending.keys()]) {
+      this.#fail(sequence, { kind: 'failed', failure });
     }
   }
 
-  #end(sequence: number, refusal: MemberRefusal): void {
-    const asked = this.#asked.get(sequence);
-    this.#asked.delete(sequence);
-    asked?.resolve({ ok: false, refusal });
+  #fail(sequence: number, rejection: MemberRefusal): void {
+    const pending = this.#pending.get(sequence);
+    this.#pending.delete(sequence);
+    pending?.resolve({ ok: false, refusal: rejection });
   }
 
   /** Delivers the rejections that were waiting for this member to catch up with the leader. */
-  #refuseAgain(): void {
-    for (const [sequence, { refusal }] of this.#asked) {
-      if (refusal !== undefined) this.refused(sequence, refusal);
+  #retryDeferredRejections(): void {
+    for (const [sequence, { refusal: rejection }] of this.#pending) {
+      if (rejection !== undefined) this.refused(sequence, rejection);
     }
   }
 
@@ -219,25 +222,26 @@ export class MemberChanges {
    * that it is gone. And that change may be an earlier copy of this request, which has then
    * succeeded.
    */
-  #isBehind({ request, resent }: Asked, refusal: MemberRefusal): boolean {
+  #shouldDeferRejection({ request, resent }: PendingChange, rejection: MemberRefusal): boolean {
     const { members } = this.#options;
-    const { kind } = refusal;
-    const known = members.get(request.id);
+    const { kind } = rejection;
+    const member = members.get(request.id);
     if (kind === 'removed') return !members.removed.has(request.id);
-    if (kind === 'learner' && refusal.problem === 'votes-already') return known?.isLearner === true;
+    if (kind === 'learner' && rejection.problem === 'votes-already')
+      return member?.isLearner === true;
     const exists = kind === 'id-exists' || kind === 'peer-url-exists';
-    const adds = request.kind === 'add' || request.kind === 'addLearner';
-    return adds && resent && exists && known === undefined;
+    const isAddition = request.kind === 'add' || request.kind === 'addLearner';
+    return isAddition && resent && exists && member === undefined;
   }
 
-  #proposeHeld(): void {
+  #proposeQueued(): void {
     const { core, logger } = this.#options;
-    const waiting: Held[] = [];
-    for (const held of this.#held) {
-      const { request } = held;
-      const refusal = this.#judge(request);
-      if (refusal !== undefined) {
-        held.answer(refusal);
+    const waiting: QueuedChange[] = [];
+    for (const queued of this.#queued) {
+      const { request } = queued;
+      const rejection = this.#validate(request);
+      if (rejection !== undefined) {
+        queued.answer(rejection);
         continue;
       }
       const { session, sequence, peerUrls } = request;
@@ -245,24 +249,25 @@ export class MemberChanges {
       const kind = entryKinds[request.kind];
       const proposed = core.proposeMembership({ kind, node: request.id, context });
       if (proposed.ok) {
-        if (request.kind === 'promote') this.#promoted = request.id;
+        if (request.kind === 'promote') this.#promotingId = request.id;
         logger.info('proposed membership change', { change: request.kind, member: request.id });
       } else if (proposed.reason === 'last-voter') {
         const reason = 'the last member that has started cannot be removed';
-        held.answer({ kind: 'unsafe', reason });
+        queued.answer({ kind: 'unsafe', reason });
       } else {
-        waiting.push(held);
+        waiting.push(queued);
       }
     }
-    this.#held = waiting;
+    this.#queued = waiting;
   }
 
-  #judge(request: ChangeRequest): MemberRefusal | undefined {
+  #validate(request: ChangeRequest): MemberRefusal | undefined {
     const { core, gate, members, strict, learnersMax } = this.#options;
-    const early = request.kind === 'addLearner' ? gate.whyNot(entryLevel.learners) : undefined;
+    const unsupportedReason =
+      request.kind === 'addLearner' ? gate.whyNot(entryLevel.learners) : undefined;
     return (
       whyNot(request, members, learnersMax) ??
-      (early === undefined ? undefined : tooEarly(early)) ??
+      (unsupportedReason === undefined ? undefined : unsupportedRejection(unsupportedReason)) ??
       whyNotReady(request, members, core) ??
       (strict ? whyUnsafe(request, members) : undefined)
     );
@@ -272,14 +277,14 @@ export class MemberChanges {
    * As in etcd, each member checks its own connections, and "not enough started members" takes
    * precedence over "unhealthy cluster".
    */
-  #whyUnhealthy(change: WantedChange): MemberRefusal | undefined {
+  #checkHealth(change: WantedChange): MemberRefusal | undefined {
     const { self, heldMs, members, strict } = this.#options;
-    const refusal = strict ? whyUnhealthy(change, members, self, heldMs) : undefined;
-    return refusal && (whyUnsafe(change, members) ?? refusal);
+    const rejection = strict ? whyUnhealthy(change, members, self, heldMs) : undefined;
+    return rejection && (whyUnsafe(change, members) ?? rejection);
   }
 
   /** Turns announced members into voters once they are connected, one at a time. */
-  #countNewcomers(): void {
+  #addConnectedVoters(): void {
     const { core, members, connected, logger } = this.#options;
     for (const { id: node, peerUrls } of members.list()) {
       if (core.voters.has(node) || core.learners.has(node) || !connected(node)) continue;
@@ -290,17 +295,17 @@ export class MemberChanges {
     }
   }
 
-  #memberAfter(request: ChangeRequest): Member {
+  #resultingMember(request: ChangeRequest): Member {
     const { id, peerUrls } = request;
     return this.#options.members.get(id) ?? { id, name: '', peerUrls, clientUrls: [] };
   }
 }
 
-function isOfLearners({ kind }: ChangeRequest): boolean {
+function isLearnerChange({ kind }: ChangeRequest): boolean {
   return kind === 'addLearner' || kind === 'promote';
 }
 
-function tooEarly(message: string): MemberRefusal {
+function unsupportedRejection(message: string): MemberRefusal {
   return { kind: 'failed', failure: 'E_V3_MEMBERS', message };
 }
 

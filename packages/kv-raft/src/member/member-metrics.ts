@@ -4,31 +4,37 @@
 import { Counter, Durations, doublingBounds } from '@corral/kit';
 
 /** 1 ms to 8 s, for disk operations and proposals. */
-const slow = doublingBounds(0.001, 14);
+const slowBuckets = doublingBounds(0.001, 14);
 /** 0.5 ms to 2 s, for peer messages. */
-const quick = doublingBounds(0.0005, 13);
+const fastBuckets = doublingBounds(0.0005, 13);
 
 export class MemberMetrics {
   readonly walFsyncs = new Durations(
-    slow,
+    slowBuckets,
     'etcd_wal_fsync_durations_seconds',
     'etcd_disk_wal_fsync_duration_seconds',
   ).fromZero();
   readonly walBytes = new Counter('etcd_disk_wal_write_bytes_total').fromZero();
   /** Time to save a local or received snapshot, from the first byte until its file name is synced. */
   readonly snapshotSaves = new Durations(
-    slow,
+    slowBuckets,
     'etcd_snapshot_save_total_durations_seconds',
     'etcd_debugging_snap_save_total_duration_seconds',
   ).fromZero();
-  readonly snapshotFsyncs = new Durations(slow, 'etcd_snap_fsync_duration_seconds').fromZero();
+  readonly snapshotFsyncs = new Durations(
+    slowBuckets,
+    'etcd_snap_fsync_duration_seconds',
+  ).fromZero();
   /** Time spent serializing the state for a local snapshot. */
   readonly snapshotMaking = new Durations(
-    slow,
+    slowBuckets,
     'etcd_debugging_snap_save_marshalling_duration_seconds',
   ).fromZero();
   /** Time from a request until it is applied on this member. */
-  readonly proposals = new Durations(slow, 'etcd_server_proposal_durations_seconds').fromZero();
+  readonly proposals = new Durations(
+    slowBuckets,
+    'etcd_server_proposal_durations_seconds',
+  ).fromZero();
   /** Proposals that were rejected or got no response. A proposal that timed out may still be applied. */
   readonly proposalsFailed = new Counter(
     'etcd_server_proposal_failed_total',
@@ -42,7 +48,7 @@ export class MemberMetrics {
   readonly heartbeatsLate = new Counter('etcd_server_heartbeat_send_failures_total').fromZero();
   /** Learners promoted while this member was the leader. */
   readonly promotions = new Counter('etcd_server_learner_promote_successes').fromZero();
-  readonly messagesSent = new Durations(quick, 'etcd_rafthttp_message_sent_latency_seconds');
+  readonly messagesSent = new Durations(fastBuckets, 'etcd_rafthttp_message_sent_latency_seconds');
   readonly messagesFailed = new Counter('etcd_rafthttp_message_sent_failed_total');
   readonly peerFailures = new Counter('etcd_network_peer_sent_failures_total');
   readonly peerBytesSent = new Counter('etcd_network_peer_sent_bytes_total');
@@ -66,6 +72,6 @@ export class MemberMetrics {
       this.peerFailures,
       this.peerBytesSent,
       this.peerBytesReceived,
-    ].flatMap((one) => one.render());
+    ].flatMap((metric) => metric.render());
   }
 }

@@ -9,9 +9,9 @@ import type { LogFields, LogLevel, Logger } from '@corral/kit';
 export function withMemberNames(
   logger: Logger,
   nameOf: (id: string) => string | undefined,
-  own: LogFields = {},
+  baseFields: LogFields = {},
 ): Logger {
-  const named = (fields: LogFields): LogFields =>
+  const addNames = (fields: LogFields): LogFields =>
     Object.fromEntries(
       Object.entries(fields).flatMap(([key, value]) => {
         const name = typeof value === 'string' ? (nameOf(value) ?? '') : '';
@@ -21,12 +21,12 @@ export function withMemberNames(
   const emit =
     (level: LogLevel) =>
     (message: string, fields?: LogFields): void =>
-      logger[level](message, named({ ...own, ...fields }));
+      logger[level](message, addNames({ ...baseFields, ...fields }));
   return {
     debug: emit('debug'),
     info: emit('info'),
     warn: emit('warn'),
     error: emit('error'),
-    child: (fields) => withMemberNames(logger, nameOf, { ...own, ...fields }),
+    child: (fields) => withMemberNames(logger, nameOf, { ...baseFields, ...fields }),
   };
 }

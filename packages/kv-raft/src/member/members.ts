@@ -63,8 +63,8 @@ export function publishCommand(member: {
 }): SetCommand {
   const { name, clientUrls, understands } = member;
   // A v2-only member omits its capabilities, as releases without the v3 API do.
-  const more = understands.level > entryLevel.v2 ? understands : {};
-  const value = JSON.stringify({ name, clientURLs: clientUrls, ...more });
+  const extraAttributes = understands.level > entryLevel.v2 ? understands : {};
+  const value = JSON.stringify({ name, clientURLs: clientUrls, ...extraAttributes });
   return permanentSet(attributesPath(member.id), value);
 }
 
@@ -76,7 +76,7 @@ export function clusterVersionCommand(version: string): SetCommand {
 export class Members {
   readonly #store: Store;
   #members = new Map<string, Member>();
-  readonly #understands = new Map<string, Understands>();
+  readonly #capabilities = new Map<string, Understands>();
   #removed = new Set<NodeId>();
   #version: string | undefined;
   #sorted: readonly Member[] | undefined;
@@ -105,17 +105,17 @@ export class Members {
 
   /** Returns the capabilities that the member last published, or undefined if it has never started. */
   understands(id: string): Understands | undefined {
-    return this.#understands.get(id);
+    return this.#capabilities.get(id);
   }
 
   levelOf(id: string): number {
-    return this.#understands.get(id)?.level ?? 0;
+    return this.#capabilities.get(id)?.level ?? 0;
   }
 
   /** Applies a committed membership entry to the store. An "update" may announce a new member. */
   applyChange(change: MembershipChange): void {
     const { peerUrls } = decodeChangeContext(change.context);
-    const known = this.#members.get(change.node);
+    const existing = this.#members.get(change.node);
     const setAttributes = (peerURLs: readonly string[], isLearner: boolean): void => {
       const value = JSON.stringify(isLearner ? { peerURLs, isLearner } : { peerURLs });
       this.#store.apply(permanentSet(`${membersPath}/${change.node}/raftAttributes`, value));
@@ -124,14 +124,14 @@ export class Members {
       case 'add':
         // An announced member already exists, possibly with newer URLs, so keep it. A learner is
         // promoted.
-        if (known === undefined) setAttributes(peerUrls, false);
-        else if (known.isLearner === true) setAttributes(known.peerUrls, false);
+        if (existing === undefined) setAttributes(peerUrls, false);
+        else if (existing.isLearner === true) setAttributes(existing.peerUrls, false);
         break;
       case 'addLearner':
         setAttributes(peerUrls, true);
         break;
       case 'update':
-        setAttributes(peerUrls, known?.isLearner === true);
+        setAttributes(peerUrls, existing?.isLearner === true);
         break;
       case 'remove':
         this.#store.apply({
@@ -155,10 +155,10 @@ export class Members {
   /** Rebuilds the cache from the store. Call it after a restore, and after a write under the cluster prefix. */
   reload(): void {
     const members = new Map<string, Member>();
-    this.#understands.clear();
-    const removed = new Set(this.#children(removedPath).map((node) => lastName(node.key)));
+    this.#capabilities.clear();
+    const removed = new Set(this.#children(removedPath).map((node) => baseName(node.key)));
     for (const node of this.#children(membersPath)) {
-      const id = lastName(node.key);
+      const id = baseName(node.key);
       // The log may contain a member's last publish command after its removal.
       if (!removed.has(id)) members.set(id, this.#read(id));
     }
@@ -174,12 +174,12 @@ export class Members {
     const { name, level, version } = { ...saysNothing, ...published } as Understands & {
       name?: unknown;
     };
-    if (name !== undefined) this.#understands.set(id, { level, version });
+    if (name !== undefined) this.#capabilities.set(id, { level, version });
     return {
       id,
       name: typeof published['name'] === 'string' ? published['name'] : '',
-      peerUrls: texts(raft['peerURLs']).sort(),
-      clientUrls: texts(published['clientURLs']).sort(),
+      peerUrls: toStringArray(raft['peerURLs']).sort(),
+      clientUrls: toStringArray(published['clientURLs']).sort(),
       ...(raft['isLearner'] === true ? { isLearner: true } : {}),
     };
   }
@@ -202,11 +202,11 @@ function permanentSet(path: string, value: string): SetCommand {
   return { kind: 'set', path, value, dir: false, expiration: undefined, refresh: false };
 }
 
-function lastName(key: string): string {
+function baseName(key: string): string {
   return key.slice(key.lastIndexOf('/') + 1);
 }
 
-function texts(value: unknown): string[] {
+function toStringArray(value: unknown): string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }
 

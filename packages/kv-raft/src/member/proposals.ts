@@ -14,7 +14,7 @@ export type Unanswered = {
   readonly sentAt: number | undefined;
 };
 
-type Pending = Unanswered & {
+type TrackedProposal = Unanswered & {
   readonly sequence: number;
   readonly data: Buffer;
   readonly resolve: (outcome: ProposalOutcome) => void;
@@ -49,18 +49,18 @@ export type ProposalsOptions = {
 export class Proposals {
   readonly #options: ProposalsOptions;
   #session: number;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, TrackedProposal>();
   /**
    * Proposals waiting to be sent. Finished ones are removed immediately, or the queue could grow
    * without bound while there is no leader.
    */
-  #queue = new Set<Pending>();
+  #queue = new Set<TrackedProposal>();
   #nextSequence = 1;
   /** No proposal with a lower sequence number is pending. */
-  #low = 1;
+  #lowestPending = 1;
   #pendingBytes = 0;
   /** Whether this member has been removed from the cluster. */
-  #removed = false;
+  #isRemoved = false;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -86,14 +86,14 @@ export class Proposals {
 
   /** Queues a request. The promise never rejects. */
   add(request: Request): Promise<ProposalOutcome> {
-    if (this.#removed) return Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' });
+    if (this.#isRemoved) return Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' });
     if (this.#pendingBytes > this.#options.limits.pendingBytesMax) {
       return Promise.resolve({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
     }
     return new Promise((resolve) => {
       const sequence = this.#nextSequence;
       this.#nextSequence += 1;
-      const low = this.#findLow();
+      const low = this.#findLowestPending();
       const data = encodeRequest({ session: this.#session, sequence, low }, request);
       const startedAt = this.#options.clock.now();
       const pending = {
@@ -176,18 +176,18 @@ export class Proposals {
   }
 
   /** Resolves a local proposal that has been applied. */
-  settle(sequence: number, answer: unknown): void {
+  settle(sequence: number, result: unknown): void {
     const pending = this.#pending.get(sequence);
-    if (this.#options.limits.asEtcd && pending !== undefined && this.#isOver(pending)) return;
-    this.#finish(sequence, { ok: true, answer });
+    if (this.#options.limits.asEtcd && pending !== undefined && this.#hasTimedOut(pending)) return;
+    this.#finish(sequence, { ok: true, answer: result });
   }
 
   /** Fails the proposals that have timed out, and requeues those that may have been lost. */
-  expire(causeOf: (request: Unanswered) => RequestFailure): void {
+  expire(classifyTimeout: (request: Unanswered) => RequestFailure): void {
     const now = this.#options.clock.now();
     for (const pending of this.#pending.values()) {
-      if (this.#isOver(pending)) {
-        this.refuse(pending.sequence, causeOf(pending));
+      if (this.#hasTimedOut(pending)) {
+        this.refuse(pending.sequence, classifyTimeout(pending));
       } else if (
         pending.sentAt !== undefined &&
         now - pending.sentAt >= this.#options.limits.resendMs
@@ -203,11 +203,11 @@ export class Proposals {
    * proposals will never be applied, unless a snapshot included them or another member relays them.
    */
   removed(): void {
-    this.#removed = true;
+    this.#isRemoved = true;
     const { asEtcd = false } = this.#options.limits;
     for (const { sequence, covered, attempts } of [...this.#pending.values()]) {
-      const isOpen = covered || (asEtcd && attempts > 0);
-      this.refuse(sequence, isOpen ? 'E_RAFT_STOPPED' : 'E_RAFT_REMOVED');
+      const isOutcomeUnknown = covered || (asEtcd && attempts > 0);
+      this.refuse(sequence, isOutcomeUnknown ? 'E_RAFT_STOPPED' : 'E_RAFT_REMOVED');
     }
   }
 
@@ -225,7 +225,7 @@ export class Proposals {
     for (const sequence of [...this.#pending.keys()]) this.refuse(sequence, failure);
   }
 
-  #isOver({ startedAt }: Pending): boolean {
+  #hasTimedOut({ startedAt }: TrackedProposal): boolean {
     return this.#options.clock.now() - startedAt >= this.#options.limits.timeoutMs;
   }
 
@@ -245,8 +245,9 @@ export class Proposals {
    * Reading the map's first key would be slow, because iteration skips every entry deleted since
    * the map last grew.
    */
-  #findLow(): number {
-    while (this.#low < this.#nextSequence - 1 && !this.#pending.has(this.#low)) this.#low += 1;
-    return this.#low;
+  #findLowestPending(): number {
+    while (this.#lowestPending < this.#nextSequence - 1 && !this.#pending.has(this.#lowestPending))
+      this.#lowestPending += 1;
+    return this.#lowestPending;
   }
 }

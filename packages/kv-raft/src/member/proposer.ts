@@ -26,10 +26,10 @@ export type ProposerOptions = {
    * Handles a proposal that was not appended. `isLocal` is true if this member rejected it as
    * leader. Returns true if it was queued for a retry.
    */
-  readonly asksAgain: (sequence: number, wasHere: boolean) => boolean;
+  readonly asksAgain: (sequence: number, isLocal: boolean) => boolean;
 };
 
-type Arrived = {
+type PeerCommands = {
   readonly from: NodeId;
   readonly commands: readonly Uint8Array[];
   /** Whether `from` relayed the commands for a third member. */
@@ -37,18 +37,18 @@ type Arrived = {
 };
 
 /** The approximate maximum size of a batch. */
-const gatheredBytesMax = 1024 * 1024;
+const batchBytesMax = 1024 * 1024;
 /** The maximum size of the commands in one frame. A single larger command is still sent. */
 const frameBytesMax = 1024 * 1024;
 
 export class Proposer {
   readonly #options: ProposerOptions;
   /** Commands received from peers. */
-  #arrived: Arrived[] = [];
-  #arrivedBytes = 0;
+  #received: PeerCommands[] = [];
+  #receivedBytes = 0;
   /** The index of the last command that this member appended since it became leader. */
-  #lastProposed = 0;
-  #isHeld = false;
+  #lastProposedIndex = 0;
+  #isPaused = false;
 
   constructor(options: ProposerOptions) {
     this.#options = options;
@@ -58,65 +58,65 @@ export class Proposer {
    * Queues commands that a peer forwarded for its own clients, or relayed for a third member.
    * Throws if one is not a valid command.
    */
-  take(from: NodeId, commands: readonly Uint8Array[], isHandedOn = false): void {
+  take(from: NodeId, commands: readonly Uint8Array[], isRelayed = false): void {
     const { core, accepts, handsOn } = this.#options;
     if (!commands.every(accepts)) throw new RequestCodecError('E_REQUEST_BYTES', 'not a command');
     // Drop the commands. Without a leader, the queue could grow without bound.
-    if (this.#arrivedBytes > pendingBytesMax) return;
-    this.#arrived.push({ from, commands, isHandedOn });
+    if (this.#receivedBytes > pendingBytesMax) return;
+    this.#received.push({ from, commands, isHandedOn: isRelayed });
     // Pause, or two members that each consider the other the leader would relay the commands back
     // and forth nonstop.
-    if (handsOn && from === core.leader) this.#isHeld = true;
-    for (const { length } of commands) this.#arrivedBytes += length;
+    if (handsOn && from === core.leader) this.#isPaused = true;
+    for (const { length } of commands) this.#receivedBytes += length;
   }
 
   /** Appends the queued commands or forwards them to the leader, unless they should be batched further. */
-  flush(mayGather = true): void {
+  flush(mayBatch = true): void {
     const { core, proposals } = this.#options;
-    if (this.#isHeld) return;
-    if (core.role !== 'leader') this.#lastProposed = 0;
-    if (mayGather && this.#gathers()) return;
-    this.#flushArrived();
+    if (this.#isPaused) return;
+    if (core.role !== 'leader') this.#lastProposedIndex = 0;
+    if (mayBatch && this.#shouldBatch()) return;
+    this.#flushReceived();
     if (core.leader === undefined || !proposals.hasQueued) return;
     if (core.role === 'leader') this.#append(proposals.takeQueued());
     else this.#forward(core.leader);
   }
 
   /** Handles local proposals that the leader (this member or another) did not append. */
-  refused(requestIds: readonly number[], reason: string, wasHere = false): void {
+  refused(requestIds: readonly number[], reason: string, isLocal = false): void {
     const { proposals, asksAgain } = this.#options;
     for (const id of requestIds) {
       if (FeatureGate.isRefusal(reason)) {
         proposals.refuseFirst(id, 'E_V3_MEMBERS', reason);
       } else if (reason === 'too-much-uncommitted') {
         proposals.overloaded(id);
-      } else if (asksAgain(id, wasHere)) {
+      } else if (asksAgain(id, isLocal)) {
         // That member is no longer the leader. Do not retry before the next tick.
-        this.#isHeld = true;
+        this.#isPaused = true;
       }
     }
   }
 
   /** Ends a pause. Called on every tick, and when a new leader is known. */
   goOn(): void {
-    this.#isHeld = false;
+    this.#isPaused = false;
   }
 
   /** As in etcd, a non-leader keeps the commands that it received until there is a leader, and then relays them. */
-  #flushArrived(): void {
+  #flushReceived(): void {
     const { core, handsOn, transport } = this.#options;
     const { leader } = core;
-    const isPassed = handsOn && core.role !== 'leader';
-    if (isPassed && leader === undefined) return;
-    const arrived = this.#arrived;
-    this.#arrived = [];
-    this.#arrivedBytes = 0;
-    for (const one of arrived) {
-      const { commands } = one;
-      if (isPassed && leader !== undefined) {
+    const shouldRelay = handsOn && core.role !== 'leader';
+    if (shouldRelay && leader === undefined) return;
+    const received = this.#received;
+    this.#received = [];
+    this.#receivedBytes = 0;
+    for (const batch of received) {
+      const { commands } = batch;
+      if (shouldRelay && leader !== undefined) {
         transport.sendHost(leader, { kind: 'handOn', commands });
       } else {
-        this.#append(commands, one);
+        this.#append(commands, batch);
       }
     }
   }
@@ -126,20 +126,22 @@ export class Proposer {
    * disk does not block what the other members can commit without it, and the core can still reject
    * excess commands however long the write takes.
    */
-  #gathers(): boolean {
+  #shouldBatch(): boolean {
     const { core, isSaving } = this.#options;
-    return isSaving() && core.commit < this.#lastProposed && this.#arrivedBytes < gatheredBytesMax;
+    return (
+      isSaving() && core.commit < this.#lastProposedIndex && this.#receivedBytes < batchBytesMax
+    );
   }
 
   /** Sends the commands of local clients to the leader, if it is reachable. */
   #forward(leader: NodeId): void {
     const { transport, gate, proposals } = this.#options;
     if (!transport.connected(leader)) return;
-    const isBehind = !gate.serves(leader);
+    const leaderLacksV3 = !gate.serves(leader);
     let commands: Buffer[] = [];
     let bytes = 0;
     for (const data of proposals.takeQueued()) {
-      if (isBehind && isOfV3(data)) {
+      if (leaderLacksV3 && isOfV3(data)) {
         const { sequence } = readRequestId(data);
         proposals.refuseFirst(sequence, 'E_V3_MEMBERS', gate.refusalOf(leader));
         continue;
@@ -156,29 +158,29 @@ export class Proposer {
   }
 
   /** Proposes commands to the core. `received` is undefined if they come from local clients. */
-  #append(commands: readonly Uint8Array[], arrived?: Arrived): void {
+  #append(commands: readonly Uint8Array[], received?: PeerCommands): void {
     const { core, gate, transport } = this.#options;
-    const asker = arrived?.from;
-    const refused = new Map<string, number[]>();
+    const requester = received?.from;
+    const rejectedByReason = new Map<string, number[]>();
     // Reject commands that would follow their sender's removal. The sender would never see them
     // applied, and could not respond to its clients.
-    const isLeaving = asker !== undefined && core.isLeaving(asker);
+    const isLeaving = requester !== undefined && core.isLeaving(requester);
     for (const data of commands) {
       let reason = isLeaving ? 'not-a-voter' : isOfV3(data) ? gate.whyNot() : undefined;
       if (reason === undefined) {
-        const proposed = core.propose(data, asker);
-        if (proposed.ok) this.#lastProposed = proposed.index;
+        const proposed = core.propose(data, requester);
+        if (proposed.ok) this.#lastProposedIndex = proposed.index;
         else reason = proposed.reason;
       }
       if (reason === undefined) continue;
-      const ids = refused.get(reason) ?? [];
+      const ids = rejectedByReason.get(reason) ?? [];
       ids.push(readRequestId(data).sequence);
-      refused.set(reason, ids);
+      rejectedByReason.set(reason, ids);
     }
-    for (const [reason, requestIds] of refused) {
-      if (asker === undefined) this.refused(requestIds, reason, true);
-      else if (arrived?.isHandedOn === false) {
-        transport.sendHost(asker, { kind: 'proposalRefused', requestIds, reason });
+    for (const [reason, requestIds] of rejectedByReason) {
+      if (requester === undefined) this.refused(requestIds, reason, true);
+      else if (received?.isHandedOn === false) {
+        transport.sendHost(requester, { kind: 'proposalRefused', requestIds, reason });
       }
     }
   }

@@ -70,9 +70,9 @@ export type RaftHostOptions = {
 };
 
 /** The maximum number of Readys to handle before yielding to socket I/O. */
-const readysPerTurnMax = 32;
+const readysPerIterationMax = 32;
 /** How many bytes of entries to apply before yielding, which takes a few milliseconds. */
-const partBytesMax = 256 * 1024;
+const applyBudgetBytes = 256 * 1024;
 
 export class RaftHost {
   readonly #options: RaftHostOptions;
@@ -84,29 +84,31 @@ export class RaftHost {
   /** Committed entries, which wait here while a snapshot is being restored or a long command is running. */
   readonly #toApply: (readonly Entry[])[] = [];
   /** The index of the last committed membership change. */
-  #lastChange = 0;
+  #lastChangeIndex = 0;
   /** Whether a deferred callback will continue applying entries. */
-  #continues = false;
+  #isApplyScheduled = false;
   /** How many bytes of entries to apply before yielding. Unlimited during startup. */
-  #partBytes = Infinity;
-  #tick: Timer | undefined;
-  #wake: Timer | undefined;
+  #applyBudget = Infinity;
+  #tickTimer: Timer | undefined;
+  #wakeTimer: Timer | undefined;
   #ticks = 0;
   /** Peers that have sent a chunk of a large message since the last tick. */
-  readonly #heard = new Set<NodeId>();
+  readonly #chunkSenders = new Set<NodeId>();
 
   constructor(options: RaftHostOptions) {
     this.#options = options;
     this.#saves = new SaveQueue({
       storage: options.storage,
-      onSaved: (number, messages) => this.#onSaved(number, messages),
+      onSaved: (readyNumber, messages) => this.#onSaved(readyNumber, messages),
       onFailure: (error) => this.#fail(error),
     });
   }
 
   /** Whether the core knows of a membership change or a snapshot that has not been applied yet. */
   get hasOldMembers(): boolean {
-    return this.#restoring !== undefined || this.#lastChange > this.#options.applier.appliedIndex;
+    return (
+      this.#restoring !== undefined || this.#lastChangeIndex > this.#options.applier.appliedIndex
+    );
   }
 
   /** Whether a snapshot from the leader is being restored. */
@@ -125,13 +127,13 @@ export class RaftHost {
 
   /** Applies what was committed before the last stop, then starts ticking. */
   start(): void {
-    this.#turn();
-    this.#partBytes = partBytesMax;
+    this.#runIteration();
+    this.#applyBudget = applyBudgetBytes;
     const { clock, tickMs, defer } = this.#options;
     // Defer each tick until pending socket input is handled. After a stall (SIGSTOP, a long GC
     // pause), a buffered heartbeat from the leader must take precedence over the overdue election
     // timeout.
-    this.#tick = clock.every(tickMs, () => defer(() => this.#onTick()));
+    this.#tickTimer = clock.every(tickMs, () => defer(() => this.#onTick()));
   }
 
   /** Schedules an iteration at the end of this event-loop pass. */
@@ -140,7 +142,7 @@ export class RaftHost {
     this.#scheduled = true;
     this.#options.defer(() => {
       this.#scheduled = false;
-      this.#turn();
+      this.#runIteration();
     });
   }
 
@@ -157,32 +159,32 @@ export class RaftHost {
   partCame(from: NodeId): void {
     const { core, self } = this.#options;
     const { leader, term, role } = core;
-    if (this.#heard.has(from)) return;
-    this.#heard.add(from);
-    const head = { from, to: self, term, readRound: 0 };
-    if (from === leader) this.step({ kind: 'heartbeat', ...head, commit: 0 });
-    else if (role === 'leader') this.step({ kind: 'heartbeatReply', ...head });
+    if (this.#chunkSenders.has(from)) return;
+    this.#chunkSenders.add(from);
+    const header = { from, to: self, term, readRound: 0 };
+    if (from === leader) this.step({ kind: 'heartbeat', ...header, commit: 0 });
+    else if (role === 'leader') this.step({ kind: 'heartbeatReply', ...header });
   }
 
   /** Stops the loop. To wait for in-flight saves, close the storage. */
   close(): void {
     this.#closed = true;
-    this.#tick?.cancel();
-    this.#wake?.cancel();
+    this.#tickTimer?.cancel();
+    this.#wakeTimer?.cancel();
   }
 
   #onTick(): void {
     this.#guard(() => {
       this.#options.core.tick();
-      this.#heard.clear();
+      this.#chunkSenders.clear();
       this.#options.listener.onTick();
       this.#ticks += 1;
       if (this.#ticks % 10 === 0) this.#saves.flushIdle();
     });
-    this.#turn();
+    this.#runIteration();
   }
 
-  #turn(): void {
+  #runIteration(): void {
     this.#guard(() => {
       this.#options.listener.beforeTurn();
       const { core } = this.#options;
@@ -190,7 +192,7 @@ export class RaftHost {
       while (core.hasReady()) {
         this.#handle(core.ready());
         handled += 1;
-        if (handled >= readysPerTurnMax) {
+        if (handled >= readysPerIterationMax) {
           this.schedule();
           break;
         }
@@ -212,9 +214,9 @@ export class RaftHost {
     this.#saves.add(ready);
     if (ready.snapshot !== undefined) this.#restore(ready.snapshot);
     const change = ready.committed.findLast(({ kind }) => kind === 'membership');
-    if (change !== undefined) this.#lastChange = change.index;
+    if (change !== undefined) this.#lastChangeIndex = change.index;
     if (ready.committed.length > 0) this.#toApply.push(ready.committed);
-    if (!this.#continues) this.#apply();
+    if (!this.#isApplyScheduled) this.#apply();
     // The requester, on this member or another, waits until the read index is applied.
     for (const read of ready.reads) listener.onRead(read.id, read.index);
     for (const read of ready.failedReads) listener.onReadFailed(read.id);
@@ -228,18 +230,18 @@ export class RaftHost {
 
   #apply(): void {
     const { applier, listener } = this.#options;
-    let left = this.#partBytes;
+    let remainingBytes = this.#applyBudget;
     while (this.#restoring === undefined) {
       const [committed] = this.#toApply;
       if (committed === undefined) return;
       // Skip the entries that a restored snapshot already covers.
-      const known = applier.appliedIndex;
-      for (const entry of committed.filter(({ index }) => index > known)) {
+      const appliedIndex = applier.appliedIndex;
+      for (const entry of committed.filter(({ index }) => index > appliedIndex)) {
         applier.apply(entry);
         // During startup there is no other work to yield to.
-        while (left === Infinity && applier.isBusy) applier.continue();
-        left -= entryBytes + entry.data.length;
-        if (left > 0 && !applier.isBusy) continue;
+        while (remainingBytes === Infinity && applier.isBusy) applier.continue();
+        remainingBytes -= entryBytes + entry.data.length;
+        if (remainingBytes > 0 && !applier.isBusy) continue;
         this.#continueLater();
         return;
       }
@@ -254,7 +256,7 @@ export class RaftHost {
    */
   #continueLater(): void {
     const { applier, defer, listener } = this.#options;
-    this.#continues = true;
+    this.#isApplyScheduled = true;
     defer(() => {
       this.#guard(() => {
         applier.continue();
@@ -262,7 +264,7 @@ export class RaftHost {
           this.#continueLater();
           return;
         }
-        this.#continues = false;
+        this.#isApplyScheduled = false;
         listener.onApplied();
         this.#apply();
       });
@@ -270,19 +272,19 @@ export class RaftHost {
     });
   }
 
-  #onSaved(number: number, messages: readonly Message[]): void {
+  #onSaved(readyNumber: number, messages: readonly Message[]): void {
     this.#guard(() => {
       // Start writing the batch that accumulated during this save.
       this.#saves.flush();
-      this.#options.core.saved(number);
+      this.#options.core.saved(readyNumber);
       this.#send(messages);
     });
     this.schedule();
   }
 
   #setWake(afterMs: number, token: number): void {
-    this.#wake?.cancel();
-    this.#wake = this.#options.clock.setTimer(afterMs, () => {
+    this.#wakeTimer?.cancel();
+    this.#wakeTimer = this.#options.clock.setTimer(afterMs, () => {
       this.#guard(() => this.#options.core.wake(token));
       this.schedule();
     });
@@ -299,18 +301,18 @@ export class RaftHost {
     for await (const chunk of storage.readSnapshot(meta)) chunks.push(chunk);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     // A newer snapshot may arrive in the meantime. The waiting entries then follow that one.
-    const isInVain = (): boolean => this.#closed || this.#restoring !== meta;
-    if (isInVain()) return;
-    const parts = applier.restoreInParts(meta, chunks);
-    while (parts.next().done !== true) {
+    const isObsolete = (): boolean => this.#closed || this.#restoring !== meta;
+    if (isObsolete()) return;
+    const steps = applier.restoreInParts(meta, chunks);
+    while (steps.next().done !== true) {
       await new Promise<void>((resolve) => defer(resolve));
-      if (isInVain()) return;
+      if (isObsolete()) return;
     }
     snapshotter.installed(meta.index, bytes);
     logger.info('restored snapshot of the leader', { index: meta.index, term: meta.term });
     this.#restoring = undefined;
     listener.onRestored();
-    if (!this.#continues) this.#apply();
+    if (!this.#isApplyScheduled) this.#apply();
     listener.onApplied();
     this.schedule();
   }

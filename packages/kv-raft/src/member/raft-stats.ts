@@ -13,23 +13,23 @@ const windowMs = 10_000;
 const noMinimumYet = 9_223_372_036_854_776_000;
 
 /** The leader's heartbeat interval, and the metric that counts late heartbeats. */
-type Heartbeats = {
+type HeartbeatOptions = {
   readonly heartbeatMs: number;
   readonly metrics: Pick<MemberMetrics, 'heartbeatsLate'> | undefined;
 };
 
 export class RaftStats {
   readonly #clock: Clock;
-  readonly #heartbeats: Heartbeats | undefined;
+  readonly #heartbeatOptions: HeartbeatOptions | undefined;
   /** The time of the last heartbeat sent to each follower. */
   readonly #lastHeartbeats = new Map<string, number>();
   readonly sent: RateWindow;
   readonly received: RateWindow;
   readonly #followers = new Map<string, FollowerLatency>();
 
-  constructor(clock: Clock, heartbeats?: Heartbeats) {
+  constructor(clock: Clock, heartbeatOptions?: HeartbeatOptions) {
     this.#clock = clock;
-    this.#heartbeats = heartbeats;
+    this.#heartbeatOptions = heartbeatOptions;
     this.sent = new RateWindow(clock);
     this.received = new RateWindow(clock);
   }
@@ -52,14 +52,15 @@ export class RaftStats {
       if (message.kind === 'heartbeat') this.#onHeartbeat(message.to);
       if (message.kind !== 'append') continue;
       this.sent.add(appendBytes(message));
-      const last = message.entries.at(-1);
-      if (last !== undefined) this.#follower(message.to).sentUpTo(last.index, this.#clock.now());
+      const lastEntry = message.entries.at(-1);
+      if (lastEntry !== undefined)
+        this.#getOrCreateFollower(message.to).sentUpTo(lastEntry.index, this.#clock.now());
     }
   }
 
   #onHeartbeat(to: string): void {
-    if (this.#heartbeats === undefined) return;
-    const { heartbeatMs, metrics } = this.#heartbeats;
+    if (this.#heartbeatOptions === undefined) return;
+    const { heartbeatMs, metrics } = this.#heartbeatOptions;
     const now = this.#clock.now();
     const isLate = now - (this.#lastHeartbeats.get(to) ?? now) > 2 * heartbeatMs;
     if (isLate) metrics?.heartbeatsLate.add();
@@ -86,10 +87,10 @@ export class RaftStats {
   }
 
   followers(ids: readonly string[]): readonly FollowerStats[] {
-    return ids.map((id) => this.#follower(id).view(id));
+    return ids.map((id) => this.#getOrCreateFollower(id).view(id));
   }
 
-  #follower(id: string): FollowerLatency {
+  #getOrCreateFollower(id: string): FollowerLatency {
     let follower = this.#followers.get(id);
     if (follower === undefined) {
       follower = new FollowerLatency();
@@ -103,7 +104,7 @@ export class RaftStats {
 export class RateWindow {
   readonly #clock: Clock;
   /** A ring buffer of the most recent messages. */
-  readonly #last: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #samples: { readonly at: number; readonly bytes: number }[] = [];
   #count = 0;
 
   constructor(clock: Clock) {
@@ -115,17 +116,17 @@ export class RateWindow {
   }
 
   add(bytes: number): void {
-    this.#last[this.#count % windowSize] = { at: this.#clock.now(), bytes };
+    this.#samples[this.#count % windowSize] = { at: this.#clock.now(), bytes };
     this.#count += 1;
   }
 
   /** Returns the rates per second, which are 0 without recent traffic. */
   rates(): { readonly messages: number; readonly bytes: number } {
     const now = this.#clock.now();
-    const recent = this.#last.filter(({ at }) => now - at <= windowMs);
+    const recent = this.#samples.filter(({ at }) => now - at <= windowMs);
     const seconds = (now - Math.min(now, ...recent.map(({ at }) => at))) / 1000;
     if (seconds === 0) return { messages: 0, bytes: 0 };
-    const bytes = recent.reduce((sum, one) => sum + one.bytes, 0);
+    const bytes = recent.reduce((sum, sample) => sum + sample.bytes, 0);
     return { messages: recent.length / seconds, bytes: bytes / seconds };
   }
 }

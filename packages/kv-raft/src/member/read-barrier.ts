@@ -31,13 +31,13 @@ export interface Reads {
    * Retries overdue rounds, and fails the reads that have timed out. `classifyTimeout` chooses the
    * failure from a read's start time.
    */
-  expire(causeOf: (startedAt: number) => RequestFailure): void;
+  expire(classifyTimeout: (startedAt: number) => RequestFailure): void;
   failAll(failure: RequestFailure): void;
 }
 
-type Read = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
-type Round = { reads: Read[]; readonly askedAt: number };
-type Confirmed = { readonly index: number; reads: readonly Read[] };
+type PendingRead = { readonly resolve: (outcome: ReadOutcome) => void; readonly startedAt: number };
+type Round = { reads: PendingRead[]; readonly askedAt: number };
+type ConfirmedRound = { readonly index: number; reads: readonly PendingRead[] };
 
 export type ReadBarrierOptions = {
   readonly clock: Clock;
@@ -59,11 +59,11 @@ const roundsInFlightMax = 2;
 
 export class ReadBarrier implements Reads {
   readonly #options: ReadBarrierOptions;
-  #waiting: Read[] = [];
-  readonly #asked = new Map<number, Round>();
-  #confirmed: Confirmed[] = [];
+  #waiting: PendingRead[] = [];
+  readonly #inFlight = new Map<number, Round>();
+  #confirmed: ConfirmedRound[] = [];
   /** Reads that will never get a response, and wait only for their timeout. */
-  #lost: Read[] = [];
+  #lost: PendingRead[] = [];
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options;
@@ -76,34 +76,34 @@ export class ReadBarrier implements Reads {
   }
 
   flush(): void {
-    if (this.#waiting.length === 0 || this.#asked.size >= roundsInFlightMax) return;
+    if (this.#waiting.length === 0 || this.#inFlight.size >= roundsInFlightMax) return;
     const round = this.#options.nextRound();
     if (!this.#options.ask(round)) return;
-    this.#asked.set(round, { reads: this.#waiting, askedAt: this.#options.clock.now() });
+    this.#inFlight.set(round, { reads: this.#waiting, askedAt: this.#options.clock.now() });
     this.#waiting = [];
   }
 
   confirm(round: number, index: number): void {
-    const asked = this.#asked.get(round);
-    if (asked === undefined) return;
-    this.#asked.delete(round);
-    this.#confirmed.push({ index, reads: asked.reads });
+    const inFlight = this.#inFlight.get(round);
+    if (inFlight === undefined) return;
+    this.#inFlight.delete(round);
+    this.#confirmed.push({ index, reads: inFlight.reads });
     this.applied();
     this.flush();
   }
 
   /** The round's reads wait for the next round, or for their timeout if retries are disabled. */
   fail(round: number): void {
-    const asked = this.#asked.get(round);
-    if (asked === undefined) return;
-    this.#asked.delete(round);
-    if (this.#options.retryMs === undefined) this.#lost.push(...asked.reads);
-    else this.#waiting = [...asked.reads, ...this.#waiting];
+    const inFlight = this.#inFlight.get(round);
+    if (inFlight === undefined) return;
+    this.#inFlight.delete(round);
+    if (this.#options.retryMs === undefined) this.#lost.push(...inFlight.reads);
+    else this.#waiting = [...inFlight.reads, ...this.#waiting];
   }
 
   /** Fails every in-flight round. Called when the leader is lost or changes. */
   failAllRounds(): void {
-    for (const round of [...this.#asked.keys()]) this.fail(round);
+    for (const round of [...this.#inFlight.keys()]) this.fail(round);
   }
 
   /** Gives up on all unconfirmed reads, which were meant for a leader that is now lost. */
@@ -113,35 +113,38 @@ export class ReadBarrier implements Reads {
   }
 
   applied(): void {
-    const applied = this.#options.appliedIndex();
+    const appliedIndex = this.#options.appliedIndex();
     this.#confirmed = this.#confirmed.filter(({ index, reads }) => {
-      if (index > applied) return true;
-      finish(reads, { ok: true });
+      if (index > appliedIndex) return true;
+      resolveAll(reads, { ok: true });
       return false;
     });
   }
 
-  expire(causeOf: (startedAt: number) => RequestFailure): void {
+  expire(classifyTimeout: (startedAt: number) => RequestFailure): void {
     const { clock, retryMs, timeoutMs, metrics } = this.#options;
     const now = clock.now();
-    const left = (reads: readonly Read[], cause = causeOf): Read[] =>
+    const failExpired = (
+      reads: readonly PendingRead[],
+      classify = classifyTimeout,
+    ): PendingRead[] =>
       reads.filter((read) => {
-        const isLate = now - read.startedAt >= timeoutMs;
-        if (!isLate) return true;
+        const hasTimedOut = now - read.startedAt >= timeoutMs;
+        if (!hasTimedOut) return true;
         metrics?.readsSlow.add();
-        read.resolve({ ok: false, failure: cause(read.startedAt) });
+        read.resolve({ ok: false, failure: classify(read.startedAt) });
         return false;
       });
-    for (const [round, asked] of this.#asked) {
-      if (retryMs === undefined) asked.reads = left(asked.reads);
-      else if (now - asked.askedAt >= retryMs) this.fail(round);
-      if (asked.reads.length === 0) this.#asked.delete(round);
+    for (const [round, inFlight] of this.#inFlight) {
+      if (retryMs === undefined) inFlight.reads = failExpired(inFlight.reads);
+      else if (now - inFlight.askedAt >= retryMs) this.fail(round);
+      if (inFlight.reads.length === 0) this.#inFlight.delete(round);
     }
-    this.#waiting = left(this.#waiting);
-    this.#lost = left(this.#lost);
+    this.#waiting = failExpired(this.#waiting);
+    this.#lost = failExpired(this.#lost);
     // A confirmed read can also time out while it waits for this member to catch up.
     for (const confirmed of this.#confirmed) {
-      confirmed.reads = left(confirmed.reads, () => 'E_RAFT_TIMEOUT');
+      confirmed.reads = failExpired(confirmed.reads, () => 'E_RAFT_TIMEOUT');
     }
     this.flush();
   }
@@ -150,10 +153,10 @@ export class ReadBarrier implements Reads {
     this.failAllRounds();
     const confirmed = this.#confirmed.splice(0).flatMap(({ reads }) => reads);
     const reads = [...this.#waiting.splice(0), ...this.#lost.splice(0), ...confirmed];
-    finish(reads, { ok: false, failure });
+    resolveAll(reads, { ok: false, failure });
   }
 }
 
-function finish(reads: readonly Read[], outcome: ReadOutcome): void {
+function resolveAll(reads: readonly PendingRead[], outcome: ReadOutcome): void {
   for (const read of reads) read.resolve(outcome);
 }

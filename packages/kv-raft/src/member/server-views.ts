@@ -5,14 +5,14 @@ import type { SelfStats } from './backend.js';
 import type { RaftStats } from './raft-stats.js';
 import type { Storage } from '../disk/storage.js';
 
-const capital = (word: string): string => word.slice(0, 1).toUpperCase() + word.slice(1);
+const capitalize = (word: string): string => word.slice(0, 1).toUpperCase() + word.slice(1);
 
 /** The `raft.status` variable of `/debug/vars`, with etcd's field names. */
 export function raftStatusView(status: Status): Readonly<Record<string, unknown>> {
   const progress = Object.fromEntries(
     [...status.progress].map(([id, { match, next, state }]) => [
       id,
-      { match, next, state: `Progress${capital(state)}` },
+      { match, next, state: `Progress${capitalize(state)}` },
     ]),
   );
   return {
@@ -21,7 +21,7 @@ export function raftStatusView(status: Status): Readonly<Record<string, unknown>
     vote: status.vote ?? '0',
     commit: status.commit,
     lead: status.leader ?? '0',
-    raftState: `State${capital(status.role)}`,
+    raftState: `State${capitalize(status.role)}`,
     // Only learners have this field, so the output of other members matches etcd 2.3.
     ...(status.learners.includes(status.id) ? { learner: true } : {}),
     progress,
@@ -29,14 +29,14 @@ export function raftStatusView(status: Status): Readonly<Record<string, unknown>
 }
 
 /** Gauges and counters under etcd's metric names. Corral's own metrics start with `corral_`. */
-export function countersView(facts: {
+export function countersView(state: {
   readonly status: Status;
   readonly leaderChanges: number;
   readonly pendingProposals: number;
   readonly isRestoring: boolean;
   readonly disk: Storage['stats'];
 }): ReadonlyMap<string, number> {
-  const { status, leaderChanges, pendingProposals, isRestoring, disk } = facts;
+  const { status, leaderChanges, pendingProposals, isRestoring, disk } = state;
   return new Map([
     ['etcd_server_has_leader', status.leader === undefined ? 0 : 1],
     ['etcd_server_is_leader', status.role === 'leader' ? 1 : 0],
@@ -54,13 +54,13 @@ export function countersView(facts: {
 
 /** The data of `/v2/stats/self`. Times are wall-clock milliseconds, and rates are per second. */
 export function selfStatsView(
-  who: Pick<SelfStats, 'name' | 'id' | 'startTime' | 'leaderSince'>,
+  identity: Pick<SelfStats, 'name' | 'id' | 'startTime' | 'leaderSince'>,
   stats: RaftStats,
 ): SelfStats {
   const sent = stats.sent.rates();
   const received = stats.received.rates();
   return {
-    ...who,
+    ...identity,
     recvAppendRequestCnt: stats.received.count,
     sendAppendRequestCnt: stats.sent.count,
     recvPkgRate: received.messages,

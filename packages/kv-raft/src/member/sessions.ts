@@ -30,7 +30,7 @@ export class Sessions {
     }
     if (id.sequence < session.low || session.applied.has(id.sequence)) return false;
     session.applied.add(id.sequence);
-    forget(session, id.low);
+    forgetBelow(session, id.low);
     return true;
   }
 
@@ -65,12 +65,13 @@ export class Sessions {
  * Forgets the sequence numbers below `low`. Iterates over the range or the set, whichever is
  * smaller, because a peer can send an arbitrarily large `low`.
  */
-function forget(session: Session, low: number): void {
+function forgetBelow(session: Session, low: number): void {
   if (low <= session.low) return;
   if (low - session.low < session.applied.size) {
-    for (let one = session.low; one < low; one += 1) session.applied.delete(one);
+    for (let sequence = session.low; sequence < low; sequence += 1)
+      session.applied.delete(sequence);
   } else {
-    for (const one of session.applied) if (one < low) session.applied.delete(one);
+    for (const sequence of session.applied) if (sequence < low) session.applied.delete(sequence);
   }
   session.low = low;
 }

@@ -29,7 +29,7 @@ export type SnapshotterOptions = {
 };
 
 /** Serializing a chunk of this size takes about a millisecond. */
-const sliceBytes = 128 * 1024;
+const chunkBytes = 128 * 1024;
 
 /**
  * Whether enough has been applied since the last snapshot, of size `lastBytes`, to justify a new
@@ -57,18 +57,18 @@ export class Snapshotter {
    * entries from here.
    */
   #failedIndex = 0;
-  #bytesBefore = 0;
+  #appliedBytesAtLastAttempt = 0;
   #lastBytes: number;
   #running: Promise<void> | undefined;
   #closed = false;
 
   constructor(
     options: SnapshotterOptions,
-    last: { readonly index: number; readonly bytes: number },
+    lastSnapshot: { readonly index: number; readonly bytes: number },
   ) {
     this.#options = options;
-    this.#lastIndex = last.index;
-    this.#lastBytes = last.bytes;
+    this.#lastIndex = lastSnapshot.index;
+    this.#lastBytes = lastSnapshot.bytes;
   }
 
   /** Called when a snapshot from the leader has been installed. */
@@ -81,12 +81,12 @@ export class Snapshotter {
   maybeStart(): void {
     const { applier, snapshotCount } = this.#options;
     if (this.#running !== undefined || this.#closed || applier.isBusy) return;
-    const since = Math.max(this.#lastIndex, this.#failedIndex);
-    const bytes = applier.appliedBytes - this.#bytesBefore;
-    const entries = applier.appliedIndex - since;
+    const baseIndex = Math.max(this.#lastIndex, this.#failedIndex);
+    const bytes = applier.appliedBytes - this.#appliedBytesAtLastAttempt;
+    const entries = applier.appliedIndex - baseIndex;
     if (!isDue({ entries, bytes, lastBytes: this.#lastBytes }, snapshotCount)) return;
-    this.#bytesBefore = applier.appliedBytes;
-    this.#running = this.#take()
+    this.#appliedBytesAtLastAttempt = applier.appliedBytes;
+    this.#running = this.#takeSnapshot()
       .catch((error: unknown) => this.#onError(error))
       .finally(() => {
         this.#running = undefined;
@@ -98,22 +98,22 @@ export class Snapshotter {
     await this.#running;
   }
 
-  async #take(): Promise<void> {
+  async #takeSnapshot(): Promise<void> {
     const { applier, storage, clock, logger, metrics, core, keptEntries } = this.#options;
     const meta = applier.snapshotMeta;
     const source = applier.beginSnapshot();
     let writer: SnapshotWriter | undefined;
     let bytes = 0;
-    let makingMs = 0;
-    const next = (): Uint8Array | undefined => {
+    let serializationMs = 0;
+    const nextChunk = (): Uint8Array | undefined => {
       const startedAt = clock.now();
-      const chunk = source.next(sliceBytes);
-      makingMs += clock.now() - startedAt;
+      const chunk = source.next(chunkBytes);
+      serializationMs += clock.now() - startedAt;
       return chunk;
     };
     try {
       writer = await storage.createSnapshot(meta);
-      let chunk = next();
+      let chunk = nextChunk();
       while (chunk !== undefined) {
         if (this.#closed) {
           source.cancel();
@@ -122,9 +122,9 @@ export class Snapshotter {
         }
         await writer.write(chunk);
         bytes += chunk.length;
-        chunk = next();
+        chunk = nextChunk();
       }
-      metrics?.snapshotMaking.add(makingMs);
+      metrics?.snapshotMaking.add(serializationMs);
       await writer.finish();
     } catch (error) {
       source.cancel();

@@ -12,7 +12,7 @@ import { historyMax as usualHistoryMax } from '../config/limits.js';
 import { decodeRequest, isRequest } from '../disk/request-codec.js';
 
 /** Removing this many nodes takes a few milliseconds. */
-const expiredPerPart = 1_000;
+const expiriesPerStep = 1_000;
 
 export type V2MachineOptions = {
   /** How many past events are kept for watches to start from. Defaults to 1,000, as in etcd. */
@@ -98,14 +98,14 @@ export class V2Machine implements Machine {
    */
   #expire(now: number): LongCommand | undefined {
     const { store } = this;
-    const isOver = (): boolean => store.expire(now, expiredPerPart).length < expiredPerPart;
-    const isShort = isOver();
+    const expireBatch = (): boolean => store.expire(now, expiriesPerStep).length < expiriesPerStep;
+    const isDone = expireBatch();
     if (!this.#isTidying) this.#tidy();
-    if (isShort) return undefined;
-    const parts = function* (): Generator<undefined, undefined> {
-      while (!isOver()) yield undefined;
+    if (isDone) return undefined;
+    const steps = function* (): Generator<undefined, undefined> {
+      while (!expireBatch()) yield undefined;
     };
-    return new LongCommand(parts());
+    return new LongCommand(steps());
   }
 
   /** Finishes the cleanup after a large deletion, one step per event-loop iteration. */

@@ -70,9 +70,9 @@ export type HelloAnswer =
        */
       readonly gaveUp?: number;
     }
-  | { readonly ok: false; readonly reason: HelloRefusal; readonly message: string };
+  | { readonly ok: false; readonly reason: HelloRejectionReason; readonly message: string };
 
-export type HelloRefusal =
+export type HelloRejectionReason =
   | 'protocol'
   | 'cluster-mismatch'
   | 'wrong-addressee'
@@ -101,7 +101,7 @@ export function encodeJson(type: number, value: Hello | HelloAnswer): Encoded {
 }
 
 export function decodeHello(payload: Buffer): Hello {
-  const hello = parse(payload) as Partial<Hello>;
+  const hello = parseJson(payload) as Partial<Hello>;
   if (typeof hello.from !== 'string' || typeof hello.to !== 'string') throw malformed('hello');
   if (typeof hello.clusterId !== 'string') throw malformed('hello');
   if (hello.snapshot !== undefined && !isSnapshotOffer(hello.snapshot)) throw malformed('hello');
@@ -111,20 +111,20 @@ export function decodeHello(payload: Buffer): Hello {
 function isSnapshotOffer(offer: unknown): boolean {
   const { term, meta } = (offer ?? {}) as Partial<NonNullable<Hello['snapshot']>>;
   const { index, term: metaTerm, voters, learners = [] } = (meta ?? {}) as Partial<SnapshotMeta>;
-  const numbers = [term, index, metaTerm].every(
+  const hasValidNumbers = [term, index, metaTerm].every(
     (value) => typeof value === 'number' && Number.isSafeInteger(value) && value >= 0,
   );
-  return numbers && [voters, learners].every(areNames);
+  return hasValidNumbers && [voters, learners].every(isIdList);
 }
 
-function areNames(ids: unknown): boolean {
+function isIdList(ids: unknown): boolean {
   return Array.isArray(ids) && ids.every((id) => typeof id === 'string');
 }
 
 export function decodeHelloAnswer(payload: Buffer): HelloAnswer {
-  const answer = parse(payload) as Partial<HelloAnswer>;
-  if (typeof answer.ok !== 'boolean') throw malformed('handshake response');
-  return answer as HelloAnswer;
+  const response = parseJson(payload) as Partial<HelloAnswer>;
+  if (typeof response.ok !== 'boolean') throw malformed('handshake response');
+  return response as HelloAnswer;
 }
 
 /** Encodes a Raft message. Snapshots are sent on separate connections. */
@@ -133,11 +133,16 @@ export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): 
   switch (message.kind) {
     case 'voteRequest': {
       const flags = (message.preVote ? 1 : 0) | (message.transfer ? 2 : 0);
-      return numbers(frameType.voteRequest, [term, message.lastIndex, message.lastTerm, flags]);
+      return encodeNumbers(frameType.voteRequest, [
+        term,
+        message.lastIndex,
+        message.lastTerm,
+        flags,
+      ]);
     }
     case 'voteReply': {
       const flags = (message.preVote ? 1 : 0) | (message.granted ? 2 : 0);
-      return numbers(frameType.voteReply, [term, flags]);
+      return encodeNumbers(frameType.voteReply, [term, flags]);
     }
     case 'append': {
       const head = pack([term, message.prevIndex, message.prevTerm, message.commit]);
@@ -146,14 +151,20 @@ export function encodeMessage(message: Exclude<Message, { kind: 'snapshot' }>): 
     }
     case 'appendReply': {
       const { accepted, index, hintIndex, hintTerm } = message;
-      return numbers(frameType.appendReply, [term, accepted ? 1 : 0, index, hintIndex, hintTerm]);
+      return encodeNumbers(frameType.appendReply, [
+        term,
+        accepted ? 1 : 0,
+        index,
+        hintIndex,
+        hintTerm,
+      ]);
     }
     case 'heartbeat':
-      return numbers(frameType.heartbeat, [term, message.commit, message.readRound]);
+      return encodeNumbers(frameType.heartbeat, [term, message.commit, message.readRound]);
     case 'heartbeatReply':
-      return numbers(frameType.heartbeatReply, [term, message.readRound]);
+      return encodeNumbers(frameType.heartbeatReply, [term, message.readRound]);
     case 'timeoutNow':
-      return numbers(frameType.timeoutNow, [term]);
+      return encodeNumbers(frameType.timeoutNow, [term]);
     default:
       return message satisfies never;
   }
@@ -163,7 +174,7 @@ export function encodeHostMessage(message: HostMessage): Encoded {
   switch (message.kind) {
     case 'propose':
     case 'handOn':
-      return { type: frameType[message.kind], parts: message.commands.flatMap(withLength) };
+      return { type: frameType[message.kind], parts: message.commands.flatMap(lengthPrefixed) };
     case 'proposalRefused': {
       const ids = message.requestIds.map(Number);
       const head = pack([ids.length, ...ids]);
@@ -179,9 +190,9 @@ export function encodeHostMessage(message: HostMessage): Encoded {
       return { type: frameType.changeAnswer, parts: [pack([message.requestId]), error] };
     }
     case 'readIndex':
-      return numbers(frameType.readIndex, [message.round]);
+      return encodeNumbers(frameType.readIndex, [message.round]);
     case 'readIndexAnswer':
-      return numbers(
+      return encodeNumbers(
         frameType.readIndexAnswer,
         message.index === undefined ? [message.round] : [message.round, message.index],
       );
@@ -215,8 +226,8 @@ export function decodeMessage(
     }
     case frameType.appendReply: {
       const [term, accepted, index, hintIndex, hintTerm] = unpack(payload, 5);
-      const answer = { accepted: accepted === 1, index, hintIndex, hintTerm };
-      return { kind: 'appendReply', ...link, term, ...answer };
+      const fields = { accepted: accepted === 1, index, hintIndex, hintTerm };
+      return { kind: 'appendReply', ...link, term, ...fields };
     }
     case frameType.heartbeat: {
       const [term, commit, readRound] = unpack(payload, 3);
@@ -241,7 +252,7 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
     case frameType.handOn:
       return { kind: 'handOn', commands: readCommands(payload) };
     case frameType.proposalRefused: {
-      const count = readUint64(take(payload, 0, 8), 0);
+      const count = readUint64(readBytes(payload, 0, 8), 0);
       const requestIds: number[] = [];
       if (8 + 8 * count > payload.length) throw malformed('proposal rejection');
       for (let i = 0; i < count; i += 1) requestIds.push(readUint64(payload, 8 + 8 * i));
@@ -249,12 +260,12 @@ export function decodeHostMessage(type: number, payload: Buffer): HostMessage | 
       return { kind: 'proposalRefused', requestIds, reason };
     }
     case frameType.proposeChange: {
-      const requestId = readUint64(take(payload, 0, 8), 0);
+      const requestId = readUint64(readBytes(payload, 0, 8), 0);
       return { kind: 'proposeChange', requestId, change: Buffer.from(payload.subarray(8)) };
     }
     case frameType.changeAnswer: {
-      const requestId = readUint64(take(payload, 0, 8), 0);
-      const error = parse(payload.subarray(8)) as { code: string; message: string } | null;
+      const requestId = readUint64(readBytes(payload, 0, 8), 0);
+      const error = parseJson(payload.subarray(8)) as { code: string; message: string } | null;
       return { kind: 'changeAnswer', requestId, error: error ?? undefined };
     }
     case frameType.readIndex:
@@ -285,20 +296,20 @@ function readCommands(payload: Buffer): readonly Uint8Array[] {
   const commands: Uint8Array[] = [];
   let offset = 0;
   while (offset < payload.length) {
-    const length = take(payload, offset, 4).readUInt32BE(0);
-    commands.push(Buffer.from(take(payload, offset + 4, length)));
+    const length = readBytes(payload, offset, 4).readUInt32BE(0);
+    commands.push(Buffer.from(readBytes(payload, offset + 4, length)));
     offset += 4 + length;
   }
   return commands;
 }
 
-function withLength(data: Uint8Array): readonly Uint8Array[] {
+function lengthPrefixed(data: Uint8Array): readonly Uint8Array[] {
   const head = Buffer.allocUnsafe(4);
   head.writeUInt32BE(data.length, 0);
   return [head, data];
 }
 
-function numbers(type: number, values: readonly number[]): Encoded {
+function encodeNumbers(type: number, values: readonly number[]): Encoded {
   return { type, parts: [pack(values)] };
 }
 
@@ -308,20 +319,20 @@ function pack(values: readonly number[]): Buffer {
   return bytes;
 }
 
-type Numbers = readonly [number, number, number, number, number];
+type UnpackedFields = readonly [number, number, number, number, number];
 
-function unpack(payload: Buffer, count: number): Numbers {
+function unpack(payload: Buffer, count: number): UnpackedFields {
   if (payload.length !== count * 8) throw malformed('message');
-  const at = (i: number): number => (i < count ? readUint64(payload, i * 8) : 0);
-  return [at(0), at(1), at(2), at(3), at(4)];
+  const field = (i: number): number => (i < count ? readUint64(payload, i * 8) : 0);
+  return [field(0), field(1), field(2), field(3), field(4)];
 }
 
-function take(payload: Buffer, offset: number, length: number): Buffer {
+function readBytes(payload: Buffer, offset: number, length: number): Buffer {
   if (offset + length > payload.length) throw malformed('message');
   return payload.subarray(offset, offset + length);
 }
 
-function parse(payload: Buffer): unknown {
+function parseJson(payload: Buffer): unknown {
   try {
     return JSON.parse(payload.toString('utf8')) as unknown;
   } catch (error) {
@@ -329,6 +340,6 @@ function parse(payload: Buffer): unknown {
   }
 }
 
-function malformed(what: string): FrameError {
-  return new FrameError('E_PEER_FRAME', `a frame does not contain a well-formed ${what}`);
+function malformed(subject: string): FrameError {
+  return new FrameError('E_PEER_FRAME', `a frame does not contain a well-formed ${subject}`);
 }

@@ -16,25 +16,25 @@ export const magic = Buffer.from([0x00, 0x43, 0x52, 0x4c]);
 
 /** Builds the header of a frame whose payload is `parts`. The parts follow it on the wire unchanged. */
 export function frameHead(type: number, parts: readonly Uint8Array[]): Buffer {
-  const head = Buffer.allocUnsafe(frameHeadBytes);
-  head.writeUInt8(type, 8);
+  const header = Buffer.allocUnsafe(frameHeadBytes);
+  header.writeUInt8(type, 8);
   let length = 1;
-  let crc = crc32(head.subarray(8, 9));
+  let crc = crc32(header.subarray(8, 9));
   for (const part of parts) {
     length += part.length;
     crc = extendCrc(crc, part);
   }
-  head.writeUInt32BE(length, 0);
-  head.writeUInt32BE(crc, 4);
-  return head;
+  header.writeUInt32BE(length, 0);
+  header.writeUInt32BE(crc, 4);
+  return header;
 }
 
 /** Splits a byte stream into frames. */
 export class FrameReader {
   readonly #onFrame: (type: number, payload: Buffer) => void;
   #chunks: Buffer[] = [];
-  #bytes = 0;
-  #needed = frameHeadBytes;
+  #bufferedBytes = 0;
+  #neededBytes = frameHeadBytes;
 
   constructor(onFrame: (type: number, payload: Buffer) => void) {
     this.#onFrame = onFrame;
@@ -42,24 +42,25 @@ export class FrameReader {
 
   /** Whether a frame's header has arrived, but not all of its payload. */
   get isWithin(): boolean {
-    return this.#needed > frameHeadBytes;
+    return this.#neededBytes > frameHeadBytes;
   }
 
   /** Throws `FrameError` on an invalid frame. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
-    this.#bytes += chunk.length;
-    if (this.#bytes < this.#needed) return;
-    let buffer = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#bytes);
-    this.#needed = frameHeadBytes;
-    while (buffer.length >= this.#needed) {
+    this.#bufferedBytes += chunk.length;
+    if (this.#bufferedBytes < this.#neededBytes) return;
+    let buffer =
+      this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#bufferedBytes);
+    this.#neededBytes = frameHeadBytes;
+    while (buffer.length >= this.#neededBytes) {
       const length = buffer.readUInt32BE(0);
       if (length < 1 || length > frameBytesMax) {
         throw new FrameError('E_PEER_FRAME', `a frame of ${length} bytes is not allowed`);
       }
       const end = frameHeadBytes - 1 + length;
       if (buffer.length < end) {
-        this.#needed = end;
+        this.#neededBytes = end;
         break;
       }
       const body = buffer.subarray(frameHeadBytes - 1, end);
@@ -67,10 +68,10 @@ export class FrameReader {
         throw new FrameError('E_PEER_FRAME', 'a frame is damaged: its checksum does not match');
       }
       buffer = buffer.subarray(end);
-      this.#needed = frameHeadBytes;
+      this.#neededBytes = frameHeadBytes;
       this.#onFrame(body[0] ?? 0, body.subarray(1));
     }
     this.#chunks = buffer.length === 0 ? [] : [buffer];
-    this.#bytes = buffer.length;
+    this.#bufferedBytes = buffer.length;
   }
 }

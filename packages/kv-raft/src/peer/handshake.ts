@@ -61,12 +61,12 @@ export function dialPeer(options: {
   readonly onSocket: (socket: Socket) => void;
 }): Promise<DialResult> {
   return new Promise((resolve) => {
-    const { socket, upEvent } = open(options.url, options.dialling);
+    const { socket, upEvent } = openSocket(options.url, options.dialling);
     options.onSocket(socket);
     let settled = false;
-    let greetedAt = Infinity;
+    let helloSentAt = Infinity;
     const dialTimeoutMs = dialExtraMs + options.electionTimeoutMs;
-    let timer = options.clock.setTimer(dialTimeoutMs, () => settle(failed('dial timed out')));
+    let timer = options.clock.setTimer(dialTimeoutMs, () => settle(dialFailure('dial timed out')));
     const settle = (result: DialResult): void => {
       if (settled) return;
       settled = true;
@@ -78,27 +78,29 @@ export function dialPeer(options: {
     socket.on(upEvent, () => {
       timer.cancel();
       timer = options.clock.setTimer(answerTimeoutMs, () =>
-        settle(failed('no response to the handshake')),
+        settle(dialFailure('no response to the handshake')),
       );
-      greetedAt = options.clock.wallTime();
+      helloSentAt = options.clock.wallTime();
       const { type, parts } = encodeJson(frameType.hello, options.hello());
       socket.write(Buffer.concat([magic, frameHead(type, parts), ...parts]));
     });
     socket.on('error', (error) => {
-      const nobody = systemErrorCode(error) === 'ECONNREFUSED';
-      const reset = systemErrorCode(error) === 'ECONNRESET';
-      settle(nobody ? { kind: 'nobody' } : { ...failed(error.message), beforeHello: reset });
+      const isRefused = systemErrorCode(error) === 'ECONNREFUSED';
+      const isReset = systemErrorCode(error) === 'ECONNRESET';
+      settle(
+        isRefused ? { kind: 'nobody' } : { ...dialFailure(error.message), beforeHello: isReset },
+      );
     });
     socket.on('close', () =>
-      settle({ ...failed('closed before the handshake'), beforeHello: true }),
+      settle({ ...dialFailure('closed before the handshake'), beforeHello: true }),
     );
-    readAnswer(socket, options.levelMin, settle, (wallTime) => {
-      return Math.max(0, greetedAt - wallTime, wallTime - options.clock.wallTime());
+    readHelloResponse(socket, options.levelMin, settle, (wallTime) => {
+      return Math.max(0, helloSentAt - wallTime, wallTime - options.clock.wallTime());
     });
   });
 }
 
-function open(
+function openSocket(
   url: string,
   { dialMap, secureContext, takesAnyCertificate }: Dialling,
 ): { readonly socket: Socket; readonly upEvent: 'connect' | 'secureConnect' } {
@@ -117,54 +119,62 @@ function open(
 }
 
 /** `measureClockDifference` receives the responder's wall time, which was read between the hello and now. */
-function readAnswer(
+function readHelloResponse(
   socket: Socket,
   levelMin: number,
   settle: (result: DialResult) => void,
-  differenceOf: (wallTime: number) => number,
+  measureClockDifference: (wallTime: number) => number,
 ): void {
   readFirstFrame(
     socket,
     Buffer.alloc(0),
     (type, payload, rest) => {
       if (type !== frameType.helloAnswer) {
-        settle(failed('unexpected response to the handshake'));
+        settle(dialFailure('unexpected response to the handshake'));
         return;
       }
-      const answer = decodeHelloAnswer(payload);
-      if (!answer.ok) {
-        settle({ kind: 'refused-by-peer', answer });
+      const response = decodeHelloAnswer(payload);
+      if (!response.ok) {
+        settle({ kind: 'refused-by-peer', answer: response });
         return;
       }
-      const { wallTime } = answer;
-      const level = levelIn(answer);
+      const { wallTime } = response;
+      const level = levelIn(response);
       if (level < levelMin) {
         settle({ kind: 'behind' });
         return;
       }
-      const clockDifferenceMs = typeof wallTime === 'number' ? differenceOf(wallTime) : 0;
-      const hasStarted = answer.hasStarted === true;
-      const { gaveUp } = answer;
-      settle({ kind: 'up', socket, rest, clockDifferenceMs, level, hasStarted, gaveUp });
+      const clockDifferenceMs = typeof wallTime === 'number' ? measureClockDifference(wallTime) : 0;
+      const hasStarted = response.hasStarted === true;
+      const { gaveUp: abandonedDial } = response;
+      settle({
+        kind: 'up',
+        socket,
+        rest,
+        clockDifferenceMs,
+        level,
+        hasStarted,
+        gaveUp: abandonedDial,
+      });
     },
-    () => settle(failed('the handshake response is damaged')),
+    () => settle(dialFailure('the handshake response is damaged')),
   );
 }
 
 /** Reads exactly one frame. The bytes after it are passed on as `rest`, for the next user of the connection. */
 export function readFirstFrame(
   socket: Socket,
-  begun: Buffer,
+  initialBytes: Buffer,
   onFrame: (type: number, payload: Buffer, rest: Buffer) => void,
-  onDamage: () => void,
+  onInvalid: () => void,
 ): void {
-  let bytes = begun;
-  const look = (): void => {
+  let bytes = initialBytes;
+  const tryParse = (): void => {
     if (bytes.length < 4) return;
     const end = 8 + bytes.readUInt32BE(0);
     if (end > helloBytesMax) {
       socket.off('data', onData);
-      onDamage();
+      onInvalid();
       return;
     }
     if (bytes.length < end) return;
@@ -174,15 +184,15 @@ export function readFirstFrame(
     try {
       new FrameReader((type, payload) => onFrame(type, payload, rest)).push(bytes.subarray(0, end));
     } catch {
-      onDamage();
+      onInvalid();
     }
   };
   const onData = (chunk: Buffer): void => {
     bytes = Buffer.concat([bytes, chunk]);
-    look();
+    tryParse();
   };
   socket.on('data', onData);
-  look();
+  tryParse();
 }
 
 /** Destroys a socket that is no longer needed, and ignores any later errors on it. */
@@ -191,6 +201,6 @@ export function discard(socket: Socket): void {
   socket.destroy();
 }
 
-function failed(reason: string): DialResult & { readonly kind: 'failed' } {
+function dialFailure(reason: string): DialResult & { readonly kind: 'failed' } {
   return { kind: 'failed', reason, beforeHello: false };
 }

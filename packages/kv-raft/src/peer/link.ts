@@ -21,7 +21,7 @@ export type LinkOptions = {
   /** Called when only part of a frame has arrived. */
   readonly onPart: () => void;
   /** Called once. */
-  readonly onClose: (end: LinkEnd) => void;
+  readonly onClose: (info: LinkEnd) => void;
 };
 
 export type LinkEnd = {
@@ -33,7 +33,11 @@ export type LinkEnd = {
 };
 
 /** The frames of the current event-loop iteration, which the corked socket is buffering. */
-type Held = { readonly since: number; readonly bytesBefore: number; readonly types: number[] };
+type CorkedBatch = {
+  readonly since: number;
+  readonly bytesBefore: number;
+  readonly types: number[];
+};
 
 /** Appends are dropped while more than this many bytes are unsent. Raft resends them. */
 const queueBytesMax = 16 * 1024 * 1024;
@@ -44,14 +48,14 @@ export class Link {
   readonly #options: LinkOptions;
   readonly #reader: FrameReader;
   readonly #timer: Timer;
-  #heardAt: number;
+  #lastReceivedAt: number;
   /** Longer at first, because the first bytes can take a full round trip after the handshake response. */
-  #patienceMs: number;
-  #spokeAt: number;
-  #held: Held | undefined;
+  #readTimeoutMs: number;
+  #lastSentAt: number;
+  #corked: CorkedBatch | undefined;
   #closed = false;
-  #gaveUp: string | undefined;
-  #silent = false;
+  #destroyReason: string | undefined;
+  #timedOut = false;
   sentMessages = 0;
   sentBytes = 0;
   receivedMessages = 0;
@@ -61,9 +65,9 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     const { socket, clock, silenceMs } = options;
-    this.#heardAt = clock.now();
-    this.#patienceMs = Math.max(silenceMs, answerTimeoutMs);
-    this.#spokeAt = clock.now();
+    this.#lastReceivedAt = clock.now();
+    this.#readTimeoutMs = Math.max(silenceMs, answerTimeoutMs);
+    this.#lastSentAt = clock.now();
     this.#reader = new FrameReader((type, payload) => this.#onFrame(type, payload));
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
@@ -78,7 +82,7 @@ export class Link {
   }
 
   get heardAt(): number {
-    return this.#heardAt;
+    return this.#lastReceivedAt;
   }
 
   /** Starts reading. `rest` holds the bytes that arrived right after the handshake. */
@@ -94,9 +98,9 @@ export class Link {
   send(frames: readonly Encoded[]): void {
     if (this.#closed) return;
     const { socket, clock, metrics } = this.#options;
-    this.#spokeAt = clock.now();
-    if (this.#held === undefined) {
-      this.#held = { since: this.#spokeAt, bytesBefore: this.sentBytes, types: [] };
+    this.#lastSentAt = clock.now();
+    if (this.#corked === undefined) {
+      this.#corked = { since: this.#lastSentAt, bytesBefore: this.sentBytes, types: [] };
       socket.cork();
       process.nextTick(() => this.#flush());
     }
@@ -109,7 +113,7 @@ export class Link {
         continue;
       }
       this.sentMessages += 1;
-      this.#held.types.push(type);
+      this.#corked.types.push(type);
       socket.write(frameHead(type, parts));
       for (const part of parts) {
         if (part.length === 0) continue;
@@ -121,27 +125,27 @@ export class Link {
 
   /** Flushes the buffered frames, then closes the connection. */
   destroy(reason: string): void {
-    this.#gaveUp ??= reason;
+    this.#destroyReason ??= reason;
     this.#flush();
     this.#options.socket.destroy();
     this.#close(reason);
   }
 
   #flush(): void {
-    if (this.#held === undefined) return;
-    const { since, bytesBefore, types } = this.#held;
+    if (this.#corked === undefined) return;
+    const { since, bytesBefore, types } = this.#corked;
     const { socket, clock, metrics } = this.#options;
-    this.#held = undefined;
+    this.#corked = undefined;
     socket.uncork();
-    const tookMs = clock.now() - since;
-    for (const type of types) metrics?.sent(type, tookMs);
+    const durationMs = clock.now() - since;
+    for (const type of types) metrics?.sent(type, durationMs);
     metrics?.bytesSent(this.sentBytes - bytesBefore);
   }
 
   #onData(chunk: Buffer): void {
     if (this.#closed) return;
-    this.#heardAt = this.#options.clock.now();
-    this.#patienceMs = this.#options.silenceMs;
+    this.#lastReceivedAt = this.#options.clock.now();
+    this.#readTimeoutMs = this.#options.silenceMs;
     this.receivedBytes += chunk.length;
     this.#options.metrics?.bytesReceived(chunk.length);
     try {
@@ -161,14 +165,14 @@ export class Link {
   #onTimer(): void {
     const { clock, pingMs } = this.#options;
     const now = clock.now();
-    if (now - this.#heardAt > this.#patienceMs) {
+    if (now - this.#lastReceivedAt > this.#readTimeoutMs) {
       // If this process stalled, data may be waiting in the socket. Let it be read first.
       setImmediate(() => {
-        if (clock.now() - this.#heardAt <= this.#patienceMs) return;
-        this.#silent = this.#gaveUp === undefined;
+        if (clock.now() - this.#lastReceivedAt <= this.#readTimeoutMs) return;
+        this.#timedOut = this.#destroyReason === undefined;
         this.destroy('silent');
       });
-    } else if (now - this.#spokeAt > pingMs) {
+    } else if (now - this.#lastSentAt > pingMs) {
       this.send([{ type: frameType.ping, parts: [] }]);
     }
   }
@@ -178,7 +182,11 @@ export class Link {
     this.#closed = true;
     this.#timer.cancel();
     discard(this.#options.socket);
-    const ended = this.#gaveUp === undefined;
-    this.#options.onClose({ ended, silent: this.#silent, reason: this.#gaveUp ?? reason });
+    const closedByPeer = this.#destroyReason === undefined;
+    this.#options.onClose({
+      ended: closedByPeer,
+      silent: this.#timedOut,
+      reason: this.#destroyReason ?? reason,
+    });
   }
 }

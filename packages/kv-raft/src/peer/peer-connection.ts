@@ -41,41 +41,46 @@ const redialFirstMs = 5;
 const redialMaxMs = 100;
 const clockDifferenceMaxMs = 1_000;
 /** Redial an outdated peer only rarely. Once it is upgraded, it dials this member itself. */
-const behindPauseMs = 5_000;
+const outdatedPeerRedialMs = 5_000;
 
 export class PeerConnection {
   readonly #options: PeerConnectionOptions;
-  readonly #pauses: { next(): number; reset(): void };
+  readonly #redialBackoff: { next(): number; reset(): void };
   #urls: readonly string[] = [];
   #hasStarted = false;
-  #nextUrl = 0;
+  #nextUrlIndex = 0;
   #link: Link | undefined;
-  #dialling: Socket | undefined;
-  #dialNumber = 0;
+  #dialingSocket: Socket | undefined;
+  #lastDialId = 0;
   /** The dial that the peer abandoned in favor of the current or most recent connection. */
-  #gaveUpByPeer: number | undefined;
-  #redial: Timer | undefined;
+  #peerAbandonedDial: number | undefined;
+  #redialTimer: Timer | undefined;
   #closed = false;
   #failures = 0;
-  #lastRefusal = '';
+  #lastLoggedReason = '';
   /**
    * The peer reset or closed an established connection, and has done the same to every dial since.
    * If the next dial is refused, the peer's process has exited.
    */
-  #endedByPeer = false;
+  #closedByPeer = false;
   /** The last connection timed out, and the peer may still be running. */
-  #fellSilent = false;
+  #wentSilent = false;
   /** Whether the one extra dial without a delay has been used since the last disconnect. */
-  #dialledTwice = false;
+  #hasRedialedImmediately = false;
   #upSince = 0;
   #linkLevel = 0;
   /** The traffic totals of closed links. */
-  readonly #before = { sentMessages: 0, sentBytes: 0, receivedMessages: 0, receivedBytes: 0 };
+  readonly #pastTraffic = { sentMessages: 0, sentBytes: 0, receivedMessages: 0, receivedBytes: 0 };
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options;
     const { prng } = options;
-    this.#pauses = backoff({ firstMs: redialFirstMs, maxMs: redialMaxMs, jitter: 0.3, prng });
+    this.#redialBackoff = backoff({
+      firstMs: redialFirstMs,
+      maxMs: redialMaxMs,
+      jitter: 0.3,
+      prng,
+    });
   }
 
   get up(): boolean {
@@ -93,10 +98,10 @@ export class PeerConnection {
 
   /** Without any URL, this side cannot dial, but the peer can still connect. */
   set({ peerUrls: urls, hasStarted = false }: Omit<PeerAddress, 'id'>): void {
-    const before = this.#urls;
+    const previousUrls = this.#urls;
     this.#urls = urls;
     this.#hasStarted = hasStarted;
-    if (before.length === 0 && urls.length > 0 && this.#link === undefined) this.#dial();
+    if (previousUrls.length === 0 && urls.length > 0 && this.#link === undefined) this.#dial();
   }
 
   send(frames: readonly Encoded[]): void {
@@ -112,34 +117,36 @@ export class PeerConnection {
       level,
       dial,
     }: { readonly rest: Buffer; readonly level: number; readonly dial: number | undefined },
-    answer: (answer: HelloAnswer) => void,
+    respond: (respond: HelloAnswer) => void,
   ): void {
     const { id, self } = this.#options;
     if (this.#closed) {
       discard(socket);
       return;
     }
-    const ownIsKept = this.#dialling !== undefined && !this.#dialling.connecting && self < id;
+    const keepsLocalDial =
+      this.#dialingSocket !== undefined && !this.#dialingSocket.connecting && self < id;
     // The hello of an abandoned dial can arrive after the response to this member's dial. The peer
     // has already closed that connection.
-    const isGivenUp = dial !== undefined && dial === this.#gaveUpByPeer;
-    if (ownIsKept || isGivenUp) {
-      answer({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });
+    const isAbandonedDial = dial !== undefined && dial === this.#peerAbandonedDial;
+    if (keepsLocalDial || isAbandonedDial) {
+      respond({ ok: false, reason: 'simultaneous', message: 'both sides dialed at once' });
       return;
     }
-    const gaveUp = this.#dialling === undefined ? {} : { gaveUp: this.#dialNumber };
+    const abandonedDialField =
+      this.#dialingSocket === undefined ? {} : { gaveUp: this.#lastDialId };
     this.#abandonDial();
     // A peer that dials has lost the old connection, even if it looks open here. Do not redial when
     // closing it, or the peer would treat that dial as a newer connection too, and so on forever.
-    const old = this.#link;
+    const oldLink = this.#link;
     this.#link = undefined;
-    if (old !== undefined) {
-      this.#count(old);
-      old.destroy('replaced by a newer connection');
+    if (oldLink !== undefined) {
+      this.#recordClosedLink(oldLink);
+      oldLink.destroy('replaced by a newer connection');
       this.#options.onDown('lost');
     }
     const wallTime = this.#options.clock.wallTime();
-    answer({ ok: true, wallTime, ...this.#told(), ...gaveUp });
+    respond({ ok: true, wallTime, ...this.#handshakeFields(), ...abandonedDialField });
     this.#adopt(socket, rest, level);
   }
 
@@ -154,10 +161,10 @@ export class PeerConnection {
     return {
       id: this.#options.id,
       up: link !== undefined,
-      sentMessages: this.#before.sentMessages + (link?.sentMessages ?? 0),
-      sentBytes: this.#before.sentBytes + (link?.sentBytes ?? 0),
-      receivedMessages: this.#before.receivedMessages + (link?.receivedMessages ?? 0),
-      receivedBytes: this.#before.receivedBytes + (link?.receivedBytes ?? 0),
+      sentMessages: this.#pastTraffic.sentMessages + (link?.sentMessages ?? 0),
+      sentBytes: this.#pastTraffic.sentBytes + (link?.sentBytes ?? 0),
+      receivedMessages: this.#pastTraffic.receivedMessages + (link?.receivedMessages ?? 0),
+      receivedBytes: this.#pastTraffic.receivedBytes + (link?.receivedBytes ?? 0),
       failures: this.#failures,
     };
   }
@@ -168,7 +175,7 @@ export class PeerConnection {
     this.#link?.destroy('this server is shutting down');
   }
 
-  #told(): Pick<Hello, 'level' | 'hasStarted'> {
+  #handshakeFields(): Pick<Hello, 'level' | 'hasStarted'> {
     return {
       ...toldLevel(this.#options.level),
       ...(this.#hasStarted ? { hasStarted: true } : {}),
@@ -176,84 +183,98 @@ export class PeerConnection {
   }
 
   #abandonDial(): void {
-    this.#redial?.cancel();
-    this.#redial = undefined;
-    const dialling = this.#dialling;
-    this.#dialling = undefined;
-    dialling?.destroy();
+    this.#redialTimer?.cancel();
+    this.#redialTimer = undefined;
+    const socket = this.#dialingSocket;
+    this.#dialingSocket = undefined;
+    socket?.destroy();
   }
 
   #dial(): void {
-    const url = this.#urls[this.#nextUrl % Math.max(1, this.#urls.length)];
-    if (this.#closed || this.#link !== undefined || this.#dialling !== undefined) return;
+    const url = this.#urls[this.#nextUrlIndex % Math.max(1, this.#urls.length)];
+    if (this.#closed || this.#link !== undefined || this.#dialingSocket !== undefined) return;
     if (url === undefined) return;
     const {
       id: to,
       self: from,
       clusterId,
       clock,
-      dialling,
+      dialling: dialOptions,
       electionTimeoutMs,
       prng,
     } = this.#options;
     // The ID is random, so that a restarted member does not reuse the IDs of its previous process.
     const dial = prng.below(2 ** 32);
-    this.#dialNumber = dial;
-    const hello = (): Hello => ({ protocol: 1, clusterId, from, to, dial, ...this.#told() });
+    this.#lastDialId = dial;
+    const hello = (): Hello => ({
+      protocol: 1,
+      clusterId,
+      from,
+      to,
+      dial,
+      ...this.#handshakeFields(),
+    });
     const levelMin = this.#options.levelMin();
-    let own: Socket | undefined;
+    let dialSocket: Socket | undefined;
     const onSocket = (socket: Socket): void => {
-      own = socket;
-      this.#dialling = socket;
+      dialSocket = socket;
+      this.#dialingSocket = socket;
     };
-    void dialPeer({ url, hello, clock, dialling, electionTimeoutMs, levelMin, onSocket }).then(
-      (result) => {
-        if (this.#dialling !== own) {
-          if (result.kind === 'up') discard(result.socket);
-          return;
-        }
-        this.#dialling = undefined;
-        if (result.kind === 'up') {
-          this.#judgeClocks(result.clockDifferenceMs);
-          if (result.hasStarted) this.#options.onStartedBefore();
-          this.#gaveUpByPeer = result.gaveUp;
-          this.#adopt(result.socket, result.rest, result.level);
-          return;
-        }
-        if (result.kind === 'behind') {
-          this.#onBehind();
-          return;
-        }
-        this.#nextUrl += 1;
-        this.#failures += 1;
-        const evident = result.kind === 'nobody' && this.#endedByPeer;
-        // An exiting process may still accept connections briefly, so a closed dial proves nothing
-        // either way.
-        const mayDie = this.#endedByPeer && result.kind === 'failed' && result.beforeHello;
-        if (!mayDie) this.#endedByPeer = false;
-        if (evident) this.#options.onDown('refused');
-        // The silent peer's process has exited or has been replaced.
-        const isOver = result.kind === 'nobody' || (result.kind === 'failed' && result.beforeHello);
-        if (this.#fellSilent && isOver) {
-          this.#fellSilent = false;
-          this.#options.onDown('lost');
-        }
-        if (result.kind === 'refused-by-peer') this.#onRefusal(result.answer);
-        if (result.kind === 'failed') this.#onFailure(url, result.reason);
-        // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
-        if (mayDie && !this.#dialledTwice) {
-          this.#dialledTwice = true;
-          this.#dial();
-        } else this.#dialLater();
-      },
-    );
+    void dialPeer({
+      url,
+      hello,
+      clock,
+      dialling: dialOptions,
+      electionTimeoutMs,
+      levelMin,
+      onSocket,
+    }).then((result) => {
+      if (this.#dialingSocket !== dialSocket) {
+        if (result.kind === 'up') discard(result.socket);
+        return;
+      }
+      this.#dialingSocket = undefined;
+      if (result.kind === 'up') {
+        this.#warnOnClockDifference(result.clockDifferenceMs);
+        if (result.hasStarted) this.#options.onStartedBefore();
+        this.#peerAbandonedDial = result.gaveUp;
+        this.#adopt(result.socket, result.rest, result.level);
+        return;
+      }
+      if (result.kind === 'behind') {
+        this.#onOutdatedPeer();
+        return;
+      }
+      this.#nextUrlIndex += 1;
+      this.#failures += 1;
+      const hasExited = result.kind === 'nobody' && this.#closedByPeer;
+      // An exiting process may still accept connections briefly, so a closed dial proves nothing
+      // either way.
+      const mayBeExiting = this.#closedByPeer && result.kind === 'failed' && result.beforeHello;
+      if (!mayBeExiting) this.#closedByPeer = false;
+      if (hasExited) this.#options.onDown('refused');
+      // The silent peer's process has exited or has been replaced.
+      const isPeerGone =
+        result.kind === 'nobody' || (result.kind === 'failed' && result.beforeHello);
+      if (this.#wentSilent && isPeerGone) {
+        this.#wentSilent = false;
+        this.#options.onDown('lost');
+      }
+      if (result.kind === 'refused-by-peer') this.#onRejection(result.answer);
+      if (result.kind === 'failed') this.#onFailure(url, result.reason);
+      // If the peer was exiting, its listener is closed by now, so an immediate dial will tell.
+      if (mayBeExiting && !this.#hasRedialedImmediately) {
+        this.#hasRedialedImmediately = true;
+        this.#dial();
+      } else this.#dialLater();
+    });
   }
 
   /**
    * A clock difference matters because keys expire by the leader's clock. (etcd 2.3,
    * rafthttp/probing_status.go)
    */
-  #judgeClocks(differenceMs: number): void {
+  #warnOnClockDifference(differenceMs: number): void {
     if (differenceMs <= clockDifferenceMaxMs) return;
     const { id, logger } = this.#options;
     logger.warn('the clocks of two members differ: keys may expire early or late', {
@@ -262,39 +283,39 @@ export class PeerConnection {
     });
   }
 
-  #onBehind(): void {
+  #onOutdatedPeer(): void {
     const { id, logger } = this.#options;
     const reason = `it needs ${startWithV3}`;
-    if (this.#lastRefusal !== reason) {
+    if (this.#lastLoggedReason !== reason) {
       logger.warn('a peer runs a version that is too old for this cluster', { peer: id, reason });
     }
-    this.#lastRefusal = reason;
-    this.#dialLater(behindPauseMs);
+    this.#lastLoggedReason = reason;
+    this.#dialLater(outdatedPeerRedialMs);
   }
 
-  #dialLater(afterMs = this.#pauses.next()): void {
+  #dialLater(afterMs = this.#redialBackoff.next()): void {
     if (this.#closed || this.#link !== undefined) return;
-    this.#redial?.cancel();
-    this.#redial = this.#options.clock.setTimer(afterMs, () => {
-      this.#redial = undefined;
+    this.#redialTimer?.cancel();
+    this.#redialTimer = this.#options.clock.setTimer(afterMs, () => {
+      this.#redialTimer = undefined;
       this.#dial();
     });
   }
 
-  #onRefusal(answer: HelloAnswer & { readonly ok: false }): void {
+  #onRejection(response: HelloAnswer & { readonly ok: false }): void {
     const { id, logger, onRemoved } = this.#options;
-    if (answer.reason === 'simultaneous') return;
-    if (answer.reason === 'removed') onRemoved();
-    if (this.#lastRefusal !== answer.message) {
-      this.#lastRefusal = answer.message;
-      logger.warn('a peer refused the connection', { peer: id, reason: answer.message });
+    if (response.reason === 'simultaneous') return;
+    if (response.reason === 'removed') onRemoved();
+    if (this.#lastLoggedReason !== response.message) {
+      this.#lastLoggedReason = response.message;
+      logger.warn('a peer refused the connection', { peer: id, reason: response.message });
     }
   }
 
   /** Logs failed TLS dials, because a certificate problem will not go away on a retry. */
   #onFailure(url: string, reason: string): void {
-    if (!url.startsWith('https:') || this.#lastRefusal === reason) return;
-    this.#lastRefusal = reason;
+    if (!url.startsWith('https:') || this.#lastLoggedReason === reason) return;
+    this.#lastLoggedReason = reason;
     this.#options.logger.warn('cannot connect to a peer', { url, reason });
   }
 
@@ -320,44 +341,44 @@ export class PeerConnection {
       onPart: () => {
         if (this.#link === link) onPart();
       },
-      onClose: (end) => this.#onLinkClosed(link, end),
+      onClose: (info) => this.#onLinkClosed(link, info),
     });
     this.#link = link;
     this.#linkLevel = level;
-    this.#lastRefusal = '';
-    this.#endedByPeer = false;
-    this.#fellSilent = false;
+    this.#lastLoggedReason = '';
+    this.#closedByPeer = false;
+    this.#wentSilent = false;
     this.#upSince = clock.now();
     onUp(level);
     link.start(rest);
   }
 
-  #onLinkClosed(link: Link, end: LinkEnd): void {
+  #onLinkClosed(link: Link, info: LinkEnd): void {
     if (this.#link !== link) return;
-    this.#count(link);
+    this.#recordClosedLink(link);
     this.#link = undefined;
     if (this.#closed) return;
     const { logger, clock, onDown } = this.#options;
-    logger.debug('connection to a peer closed', { reason: end.reason });
-    this.#endedByPeer = end.ended;
-    this.#fellSilent = end.silent;
-    this.#dialledTwice = false;
-    onDown(end.silent ? 'silent' : 'lost');
+    logger.debug('connection to a peer closed', { reason: info.reason });
+    this.#closedByPeer = info.ended;
+    this.#wentSilent = info.silent;
+    this.#hasRedialedImmediately = false;
+    onDown(info.silent ? 'silent' : 'lost');
     // Back off if the connection closed right after it opened, to avoid a tight dial loop.
     if (clock.now() - this.#upSince < redialMaxMs) {
       this.#dialLater();
       return;
     }
-    this.#pauses.reset();
+    this.#redialBackoff.reset();
     // Dial immediately, so that the cluster finds out at once if the peer has exited.
     this.#dial();
   }
 
-  #count(link: Link): void {
-    this.#before.sentMessages += link.sentMessages;
-    this.#before.sentBytes += link.sentBytes;
-    this.#before.receivedMessages += link.receivedMessages;
-    this.#before.receivedBytes += link.receivedBytes;
+  #recordClosedLink(link: Link): void {
+    this.#pastTraffic.sentMessages += link.sentMessages;
+    this.#pastTraffic.sentBytes += link.sentBytes;
+    this.#pastTraffic.receivedMessages += link.receivedMessages;
+    this.#pastTraffic.receivedBytes += link.receivedBytes;
     this.#failures += 1;
   }
 }

@@ -16,7 +16,7 @@ export async function bindPeerListeners(
   const servers: Server[] = [];
   try {
     for (const { host, port, secure } of addresses) {
-      const server = secure ? tlsServer(tls) : createServer();
+      const server = secure ? createSecureServer(tls) : createServer();
       servers.push(server);
       await new Promise<void>((resolve, reject) => {
         server.once('error', reject);
@@ -33,7 +33,7 @@ export async function bindPeerListeners(
   }
 }
 
-function tlsServer(tls: TlsFiles | undefined): Server {
+function createSecureServer(tls: TlsFiles | undefined): Server {
   if (tls === undefined) throw new Error('an https address needs certificates');
   const server = createTlsServer(tls.serverOptions());
   tls.follow(server);

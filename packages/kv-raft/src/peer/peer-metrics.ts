@@ -49,12 +49,12 @@ export class PeerMetrics {
    * the time until the peer had it on disk.
    */
   sent(type: number, durationMs: number): void {
-    if (this.#isMember()) this.#metrics.messagesSent.add(durationMs, this.#labelsOf(type));
+    if (this.#isMember()) this.#metrics.messagesSent.add(durationMs, this.#getLabels(type));
   }
 
   failed(type: number): void {
     if (!this.#isMember()) return;
-    this.#metrics.messagesFailed.add(this.#labelsOf(type));
+    this.#metrics.messagesFailed.add(this.#getLabels(type));
     this.#metrics.peerFailures.add(`To="${this.#id}"`);
   }
 
@@ -66,7 +66,7 @@ export class PeerMetrics {
     if (this.#isMember()) this.#metrics.peerBytesReceived.add(`From="${this.#id}"`, bytes);
   }
 
-  #labelsOf(type: number): string {
+  #getLabels(type: number): string {
     let labels = this.#labels.get(type);
     if (labels === undefined) {
       const name = messageTypes.get(type) ?? 'MsgOther';

@@ -40,14 +40,14 @@ import type { TrafficMetrics } from './peer-metrics.js';
 import { receiveSnapshot, sendSnapshot } from './snapshot-stream.js';
 
 /** The timeout for a connection's first byte. For HTTP, it covers the connection's single request and response. */
-const firstBytesMs = 10_000;
+const firstByteTimeoutMs = 10_000;
 /** The timeout for the rest of a hello, once its first bytes have arrived. */
 const helloTimeoutMs = 500;
 /**
  * The limit on connections from IDs that this member does not know. Some are allowed, because its
  * membership may be stale.
  */
-const strangersMax = 32;
+const unknownPeersMax = 32;
 /**
  * The peer port's share of `reservedDescriptors`. It covers members, unknown peers, and connections
  * that have not identified themselves yet.
@@ -77,13 +77,13 @@ export class PeerTransport implements Transport {
   readonly #http: HttpServer;
   readonly #peers = new Map<NodeId, PeerConnection>();
   readonly #connections = new Connections({ most: connectionsMax, mostPerAddress: 0 });
-  readonly #snapshotsOut = new Map<NodeId, AbortController>();
+  readonly #snapshotTransfers = new Map<NodeId, AbortController>();
   #addresses = new Map<NodeId, readonly string[]>();
   #removed: ReadonlySet<NodeId> = new Set();
   #closed = false;
   /** The lowest entry level that peers must support. */
   #levelMin: number = entryLevel.v2;
-  #lastComplaint = -Infinity;
+  #lastRejectionLoggedAt = -Infinity;
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
@@ -134,7 +134,7 @@ export class PeerTransport implements Transport {
       connection.close();
       this.#peers.delete(id);
     }
-    for (const peer of peers) this.#peer(peer.id).set(peer);
+    for (const peer of peers) this.#getOrCreatePeer(peer.id).set(peer);
   }
 
   setRemoved(ids: ReadonlySet<NodeId>): void {
@@ -160,8 +160,8 @@ export class PeerTransport implements Transport {
 
   async close(): Promise<void> {
     this.#closed = true;
-    for (const abort of this.#snapshotsOut.values())
-      abort.abort(new Error('this server is shutting down'));
+    for (const controller of this.#snapshotTransfers.values())
+      controller.abort(new Error('this server is shutting down'));
     for (const peer of this.#peers.values()) peer.close();
     this.#connections.destroy();
     await Promise.all(
@@ -171,11 +171,19 @@ export class PeerTransport implements Transport {
     );
   }
 
-  #peer(id: NodeId): PeerConnection {
-    const known = this.#peers.get(id);
-    if (known !== undefined) return known;
-    const { identity, clock, logger, prng, dialling, electionTimeoutMs, events, level } =
-      this.#options;
+  #getOrCreatePeer(id: NodeId): PeerConnection {
+    const existing = this.#peers.get(id);
+    if (existing !== undefined) return existing;
+    const {
+      identity,
+      clock,
+      logger,
+      prng,
+      dialling: dialOptions,
+      electionTimeoutMs,
+      events,
+      level,
+    } = this.#options;
     const { silenceMs = electionTimeoutMs } = this.#options;
     const peer: PeerConnection = new PeerConnection({
       id,
@@ -184,23 +192,23 @@ export class PeerTransport implements Transport {
       clock,
       logger: logger.child({ peer: id }),
       prng,
-      dialling,
+      dialling: dialOptions,
       electionTimeoutMs,
       silenceMs,
-      metrics: this.#metricsOf(id),
+      metrics: this.#createMetrics(id),
       onFrame: (type, payload) => this.#onFrame(id, type, payload),
       onPart: () => events.onPart(id),
       level,
       levelMin: () => this.#levelMin,
       onStartedBefore: () => events.onStartedBefore(),
-      onUp: (said) => events.onPeerUp(id, said),
+      onUp: (peerLevel) => events.onPeerUp(id, peerLevel),
       onDown: (reason) => {
         events.onPeerDown(id, reason);
         // Unknown peers are never dialed, so forget this one unless a newer connection has replaced
         // the closed one.
         queueMicrotask(() => {
-          const isLeft = this.#isStranger(id) && !peer.up && this.#peers.get(id) === peer;
-          if (isLeft) this.#peers.delete(id);
+          const isAbandoned = this.#isUnknownPeer(id) && !peer.up && this.#peers.get(id) === peer;
+          if (isAbandoned) this.#peers.delete(id);
         });
       },
       onRemoved: () => events.onRemoved(),
@@ -209,9 +217,9 @@ export class PeerTransport implements Transport {
     return peer;
   }
 
-  #metricsOf(id: NodeId): PeerMetrics | undefined {
+  #createMetrics(id: NodeId): PeerMetrics | undefined {
     const { metrics } = this.#options;
-    return metrics && new PeerMetrics(metrics, id, () => !this.#isStranger(id));
+    return metrics && new PeerMetrics(metrics, id, () => !this.#isUnknownPeer(id));
   }
 
   #onFrame(from: NodeId, type: number, payload: Buffer): void {
@@ -233,12 +241,12 @@ export class PeerTransport implements Transport {
     }
     const onError = (): void => discard(socket);
     socket.once('error', onError);
-    const timer = this.#options.clock.setTimer(firstBytesMs, () => discard(socket));
+    const timer = this.#options.clock.setTimer(firstByteTimeoutMs, () => discard(socket));
     socket.once('close', () => timer.cancel());
     socket.once('data', (chunk: Buffer) => {
       if (chunk[0] === magic[0]) {
         timer.cancel();
-        this.#onOwnProtocol(socket, chunk);
+        this.#onPeerProtocol(socket, chunk);
         return;
       }
       socket.off('error', onError);
@@ -247,43 +255,43 @@ export class PeerTransport implements Transport {
     });
   }
 
-  #onOwnProtocol(socket: Socket, begun: Buffer): void {
+  #onPeerProtocol(socket: Socket, initialBytes: Buffer): void {
     const timer = this.#options.clock.setTimer(helloTimeoutMs, () => discard(socket));
     socket.once('close', () => timer.cancel());
-    const refuse = (): void => {
+    const reject = (): void => {
       timer.cancel();
       discard(socket);
     };
-    if (begun.length < magic.length) {
+    if (initialBytes.length < magic.length) {
       // TCP may split the magic bytes across chunks.
       socket.once('data', (chunk: Buffer) => {
         timer.cancel();
-        this.#onOwnProtocol(socket, Buffer.concat([begun, chunk]));
+        this.#onPeerProtocol(socket, Buffer.concat([initialBytes, chunk]));
       });
       return;
     }
-    const rest = begun.subarray(magic.length);
-    if (!begun.subarray(0, magic.length).equals(magic)) {
-      refuse();
+    const rest = initialBytes.subarray(magic.length);
+    if (!initialBytes.subarray(0, magic.length).equals(magic)) {
+      reject();
       return;
     }
     readFirstFrame(
       socket,
       rest,
-      (type, payload, behind) => {
+      (type, payload, afterHello) => {
         timer.cancel();
-        if (type === frameType.hello) this.#onHello(socket, decodeHello(payload), behind);
-        else refuse();
+        if (type === frameType.hello) this.#onHello(socket, decodeHello(payload), afterHello);
+        else reject();
       },
-      refuse,
+      reject,
     );
   }
 
   #onHello(socket: Socket, hello: Hello, rest: Buffer): void {
-    const answer = (value: HelloAnswer): void => {
-      const { type, parts } = encodeJson(frameType.helloAnswer, value);
+    const respond = (response: HelloAnswer): void => {
+      const { type, parts } = encodeJson(frameType.helloAnswer, response);
       const bytes = Buffer.concat([frameHead(type, parts), ...parts]);
-      if (value.ok) {
+      if (response.ok) {
         socket.write(bytes);
         return;
       }
@@ -291,24 +299,24 @@ export class PeerTransport implements Transport {
       socket.on('error', () => undefined);
       socket.end(bytes);
     };
-    const refusal = this.#whyNot(hello) ?? this.#whyNotCertificate(hello, socket);
-    if (refusal !== undefined) {
-      answer(refusal);
-      this.#complain(hello, refusal);
+    const rejection = this.#validateHello(hello) ?? this.#validateCertificate(hello, socket);
+    if (rejection !== undefined) {
+      respond(rejection);
+      this.#logRejection(hello, rejection);
       return;
     }
     socket.removeAllListeners('error');
     this.#connections.keep(socket);
     if (hello.hasStarted === true) this.#options.events.onStartedBefore();
     if (hello.snapshot === undefined) {
-      this.#peer(hello.from).offer(
+      this.#getOrCreatePeer(hello.from).offer(
         socket,
         { rest, level: levelIn(hello), dial: hello.dial },
-        answer,
+        respond,
       );
       return;
     }
-    answer({ ok: true, ...toldLevel(this.#options.level) });
+    respond({ ok: true, ...toldLevel(this.#options.level) });
     const { snapshots, events, identity, logger } = this.#options;
     const { term, meta } = hello.snapshot;
     const { from } = hello;
@@ -318,47 +326,47 @@ export class PeerTransport implements Transport {
     });
   }
 
-  #whyNot(hello: Hello): (HelloAnswer & { readonly ok: false }) | undefined {
+  #validateHello(hello: Hello): (HelloAnswer & { readonly ok: false }) | undefined {
     const { clusterId, memberId } = this.#options.identity;
-    const refuse = (
+    const reject = (
       reason: (HelloAnswer & { readonly ok: false })['reason'],
       message: string,
     ): HelloAnswer & { readonly ok: false } => ({ ok: false, reason, message });
     const { protocol } = hello as { readonly protocol: number };
-    if (protocol !== 1) return refuse('protocol', `protocol version ${protocol} is not supported`);
+    if (protocol !== 1) return reject('protocol', `protocol version ${protocol} is not supported`);
     if (hello.clusterId !== clusterId) {
       const message = `cluster ID mismatch: this member belongs to ${clusterId}, not to ${hello.clusterId}`;
-      return refuse('cluster-mismatch', message);
+      return reject('cluster-mismatch', message);
     }
     if (hello.from === memberId) {
-      return refuse('wrong-addressee', `this is member ${memberId} itself`);
+      return reject('wrong-addressee', `this is member ${memberId} itself`);
     }
     if (hello.to !== memberId) {
-      return refuse('wrong-addressee', `this is member ${memberId}, not ${hello.to}`);
+      return reject('wrong-addressee', `this is member ${memberId}, not ${hello.to}`);
     }
     if (this.#removed.has(hello.from)) {
-      return refuse('removed', `member ${hello.from} was removed from the cluster`);
+      return reject('removed', `member ${hello.from} was removed from the cluster`);
     }
     if (levelIn(hello) < this.#levelMin) {
       const message = `this cluster contains v3 data: start member ${hello.from} with ${startWithV3}`;
-      return refuse('protocol', message);
+      return reject('protocol', message);
     }
-    if (this.#isStranger(hello.from) && !this.#peers.has(hello.from)) {
-      const strangers = [...this.#peers.keys()].filter((id) => this.#isStranger(id)).length;
-      if (strangers >= strangersMax) {
-        const message = `${strangers} unknown members are already connected`;
-        return refuse('crowded', message);
+    if (this.#isUnknownPeer(hello.from) && !this.#peers.has(hello.from)) {
+      const unknownCount = [...this.#peers.keys()].filter((id) => this.#isUnknownPeer(id)).length;
+      if (unknownCount >= unknownPeersMax) {
+        const message = `${unknownCount} unknown members are already connected`;
+        return reject('crowded', message);
       }
     }
     return undefined;
   }
 
-  #isStranger(id: NodeId): boolean {
+  #isUnknownPeer(id: NodeId): boolean {
     return !this.#addresses.has(id);
   }
 
   /** A member must present a certificate that is also valid for its peer URLs. */
-  #whyNotCertificate(
+  #validateCertificate(
     { from }: Hello,
     socket: Socket,
   ): (HelloAnswer & { readonly ok: false }) | undefined {
@@ -366,24 +374,31 @@ export class PeerTransport implements Transport {
     if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
     // For an unknown member, only the certificate's key usage can be checked.
     const urls = this.#addresses.get(from) ?? [];
-    const problem = whyNotMember(socket.getPeerCertificate(), urls);
+    const problem = checkMemberCertificate(socket.getPeerCertificate(), urls);
     if (problem === undefined) return undefined;
     return { ok: false, reason: 'certificate', message: `member ${from}: ${problem}` };
   }
 
   #sendSnapshot(message: Message & { readonly kind: 'snapshot' }): void {
     const { to, term, meta } = message;
-    const { identity, clock, dialling, snapshots, events, electionTimeoutMs, level } =
-      this.#options;
+    const {
+      identity,
+      clock,
+      dialling: dialOptions,
+      snapshots,
+      events,
+      electionTimeoutMs,
+      level,
+    } = this.#options;
     const levelMin = this.#levelMin;
     const startedAt = clock.now();
     const urls = this.#addresses.get(to) ?? [];
-    if (urls.length === 0 || this.#snapshotsOut.has(to)) {
+    if (urls.length === 0 || this.#snapshotTransfers.has(to)) {
       queueMicrotask(() => events.onSnapshotSent(to, false));
       return;
     }
-    const abort = new AbortController();
-    this.#snapshotsOut.set(to, abort);
+    const controller = new AbortController();
+    this.#snapshotTransfers.set(to, controller);
     const { clusterId, memberId: from } = identity;
     const hello: Hello = {
       protocol: 1,
@@ -393,24 +408,31 @@ export class PeerTransport implements Transport {
       ...toldLevel(level),
       snapshot: { term, meta },
     };
-    const { signal } = abort;
-    const sending = { hello, meta, snapshots, signal };
-    const transfer = { ...sending, urls, clock, dialling, electionTimeoutMs, levelMin };
+    const { signal } = controller;
+    const snapshotOptions = { hello, meta, snapshots, signal };
+    const transfer = {
+      ...snapshotOptions,
+      urls,
+      clock,
+      dialling: dialOptions,
+      electionTimeoutMs,
+      levelMin,
+    };
     void sendSnapshot(transfer).then((arrived) => {
-      this.#snapshotsOut.delete(to);
-      if (arrived) this.#metricsOf(to)?.sent(frameType.snapshotEnd, clock.now() - startedAt);
-      else this.#metricsOf(to)?.failed(frameType.snapshotEnd);
+      this.#snapshotTransfers.delete(to);
+      if (arrived) this.#createMetrics(to)?.sent(frameType.snapshotEnd, clock.now() - startedAt);
+      else this.#createMetrics(to)?.failed(frameType.snapshotEnd);
       if (!this.#closed) events.onSnapshotSent(to, arrived);
     });
   }
 
   /** Logs at most once a minute, because a rejected peer keeps redialing. */
-  #complain(hello: Hello, refusal: HelloAnswer & { readonly ok: false }): void {
+  #logRejection(hello: Hello, rejection: HelloAnswer & { readonly ok: false }): void {
     const now = this.#options.clock.now();
-    if (now - this.#lastComplaint < 60_000) return;
-    this.#lastComplaint = now;
+    if (now - this.#lastRejectionLoggedAt < 60_000) return;
+    this.#lastRejectionLoggedAt = now;
     const { logger } = this.#options;
-    logger.warn('refused a peer', { from: hello.from, reason: refusal.message });
+    logger.warn('refused a peer', { from: hello.from, reason: rejection.message });
   }
 }
 
@@ -424,7 +446,7 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
  * authentication and match the host of one URL. If `peerUrls` is empty, the member is unknown and
  * any host is accepted.
  */
-function whyNotMember(
+function checkMemberCertificate(
   certificate: Pick<PeerCertificate, 'subject' | 'subjectaltname' | 'ext_key_usage'>,
   peerUrls: readonly string[],
 ): string | undefined {
@@ -434,9 +456,9 @@ function whyNotMember(
   }
   if (peerUrls.length === 0) return undefined;
   const hosts = peerUrls.map((url) => unbracketed(new URL(url).hostname));
-  const fits = (host: string): boolean =>
+  const matchesHost = (host: string): boolean =>
     checkServerIdentity(host, certificate as PeerCertificate) === undefined;
-  if (hosts.some(fits)) return undefined;
+  if (hosts.some(matchesHost)) return undefined;
   const names = certificate.subjectaltname ?? 'no names';
   return `its certificate is not valid for any of ${hosts.join(', ')}; it lists ${names}`;
 }

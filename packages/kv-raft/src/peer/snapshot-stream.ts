@@ -13,7 +13,7 @@ import { dialPeer, discard } from './handshake.js';
 import type { DialResult } from './handshake.js';
 
 /** A transfer is aborted if it is idle for this long. */
-const idleMs = 30_000;
+const idleTimeoutMs = 30_000;
 
 /** Resolves to true when the follower confirms that the snapshot is on its disk. Never rejects. */
 export async function sendSnapshot(options: {
@@ -29,9 +29,9 @@ export async function sendSnapshot(options: {
   readonly signal: AbortSignal;
 }): Promise<boolean> {
   const { signal } = options;
-  const dialled = await dialAny(options);
-  if (dialled === undefined) return false;
-  const { socket } = dialled;
+  const connection = await dialAny(options);
+  if (connection === undefined) return false;
+  const { socket } = connection;
   socket.on('error', () => undefined);
   if (signal.aborted) {
     discard(socket);
@@ -39,8 +39,8 @@ export async function sendSnapshot(options: {
   }
   const onAbort = (): void => discard(socket);
   signal.addEventListener('abort', onAbort, { once: true });
-  socket.setTimeout(idleMs, onAbort);
-  const stored = waitForStored(socket, dialled.rest);
+  socket.setTimeout(idleTimeoutMs, onAbort);
+  const stored = waitForStored(socket, connection.rest);
   try {
     for await (const chunk of options.snapshots.read(options.meta)) {
       if (socket.destroyed) return false;
@@ -61,13 +61,13 @@ async function dialAny(
   options: Parameters<typeof sendSnapshot>[0],
 ): Promise<(DialResult & { readonly kind: 'up' }) | undefined> {
   for (const url of options.urls) {
-    const dialled = await dialPeer({
+    const result = await dialPeer({
       ...options,
       hello: () => options.hello,
       url,
       onSocket: () => undefined,
     });
-    if (dialled.kind === 'up') return dialled;
+    if (result.kind === 'up') return result;
   }
   return undefined;
 }
@@ -81,7 +81,7 @@ export async function receiveSnapshot(options: {
   readonly logger: Logger;
 }): Promise<boolean> {
   const { socket, rest, meta, snapshots, logger } = options;
-  socket.setTimeout(idleMs, () => discard(socket));
+  socket.setTimeout(idleTimeoutMs, () => discard(socket));
   socket.on('error', () => undefined);
   const writer = await snapshots.create(meta).catch((error: unknown) => {
     logger.warn('cannot store a snapshot', { error: errorMessage(error) });
@@ -92,10 +92,10 @@ export async function receiveSnapshot(options: {
     return false;
   }
   const chunks: Buffer[] = [];
-  let ended = false;
+  let hasEndFrame = false;
   const reader = new FrameReader((type, payload) => {
     if (type === frameType.snapshotChunk) chunks.push(payload);
-    else if (type === frameType.snapshotEnd) ended = true;
+    else if (type === frameType.snapshotEnd) hasEndFrame = true;
   });
   try {
     if (rest.length > 0) reader.push(rest);
@@ -122,7 +122,7 @@ export async function receiveSnapshot(options: {
   return true;
 
   function sawEnd(): boolean {
-    return ended;
+    return hasEndFrame;
   }
 }
 

@@ -8,7 +8,7 @@ import { encodeRequest } from '../../src/disk/request-codec.js';
 import { nobody, snapshotOf } from '../support/applying.js';
 import { setFile } from '../support/auth-backend.js';
 
-function stateWith(files: Readonly<Record<string, string>>): AuthState {
+function createState(files: Readonly<Record<string, string>>): AuthState {
   const store = new Store({ namespaces: ['/0', '/1'] });
   for (const [path, value] of Object.entries(files)) store.apply(setFile(path, value));
   const state = new AuthState(store);
@@ -16,14 +16,14 @@ function stateWith(files: Readonly<Record<string, string>>): AuthState {
   return state;
 }
 
-function entry(index: number, path: string, value: string): Entry {
+function setEntry(index: number, path: string, value: string): Entry {
   const data = encodeRequest({ session: 9, sequence: index, low: 1 }, setFile(path, value));
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
 describe('AuthState', () => {
   it('is disabled and has no users in a store without auth data', () => {
-    const state = stateWith({});
+    const state = createState({});
 
     expect(state.enabled).toBe(false);
     expect(state.userNames()).toEqual([]);
@@ -33,7 +33,7 @@ describe('AuthState', () => {
   });
 
   it("reads users and roles in etcd's format", () => {
-    const state = stateWith({
+    const state = createState({
       '/2/enabled': 'true',
       '/2/users/bob': '{"user":"bob","password":"$2a$10$x","roles":["r","s"]}',
       '/2/users/root': '{"user":"root","password":"$2a$10$y","roles":null}',
@@ -54,7 +54,7 @@ describe('AuthState', () => {
   it.each(['', 'x', '7', 'null', '[]', '{"roles":7,"password":{}}', '{"permissions":{"kv":3}}'])(
     'reads the malformed value %j as a user who cannot log in, or a role without permissions',
     (value) => {
-      const state = stateWith({ '/2/users/u': value, '/2/roles/r': value });
+      const state = createState({ '/2/users/u': value, '/2/roles/r': value });
 
       const user = state.user('u')?.value;
 
@@ -66,7 +66,7 @@ describe('AuthState', () => {
   it.each(['', '.', '..', 'a/b', '../enabled', '__proto__', 'constructor', 'toString', 'valueOf'])(
     'finds no user or role for the special name %j',
     (name) => {
-      const state = stateWith({ '/2/enabled': 'true', '/2/users/a/b': '{}' });
+      const state = createState({ '/2/enabled': 'true', '/2/users/a/b': '{}' });
 
       expect([state.user(name), state.role(name)]).toEqual([undefined, undefined]);
     },
@@ -75,11 +75,11 @@ describe('AuthState', () => {
   it('follows changes that are applied from the log', () => {
     const member = new Applier(nobody);
 
-    member.apply(entry(1, '/2/users/bob', '{"user":"bob","password":"old","roles":null}'));
+    member.apply(setEntry(1, '/2/users/bob', '{"user":"bob","password":"old","roles":null}'));
     const before = member.auth.user('bob')?.value.password;
     const revision = member.auth.revision;
-    member.apply(entry(2, '/2/users/bob', '{"user":"bob","password":"new","roles":null}'));
-    member.apply(entry(3, '/2/enabled', 'true'));
+    member.apply(setEntry(2, '/2/users/bob', '{"user":"bob","password":"new","roles":null}'));
+    member.apply(setEntry(3, '/2/enabled', 'true'));
 
     expect([before, member.auth.user('bob')?.value.password]).toEqual(['old', 'new']);
     expect(member.auth.enabled).toBe(true);
@@ -88,28 +88,28 @@ describe('AuthState', () => {
 
   it('is unaffected by user keys that resemble auth paths', () => {
     const member = new Applier(nobody);
-    member.apply(entry(1, '/2/enabled', 'true'));
+    member.apply(setEntry(1, '/2/enabled', 'true'));
     const { revision } = member.auth;
 
-    member.apply(entry(2, '/1/2/enabled', 'false'));
-    member.apply(entry(3, '/1/../1/2/users/x', '{}'));
+    member.apply(setEntry(2, '/1/2/enabled', 'false'));
+    member.apply(setEntry(3, '/1/../1/2/users/x', '{}'));
 
     expect(member.auth.revision).toBe(revision);
     expect(member.auth.enabled).toBe(true);
   });
 
   it('is replaced when a snapshot is restored', () => {
-    const off = new Applier(nobody);
-    off.apply(entry(1, '/1/a', '1'));
-    const on = new Applier(nobody);
-    on.apply(entry(1, '/2/users/root', '{"user":"root","password":"h","roles":null}'));
-    on.apply(entry(2, '/2/enabled', 'true'));
+    const withoutAuth = new Applier(nobody);
+    withoutAuth.apply(setEntry(1, '/1/a', '1'));
+    const withAuth = new Applier(nobody);
+    withAuth.apply(setEntry(1, '/2/users/root', '{"user":"root","password":"h","roles":null}'));
+    withAuth.apply(setEntry(2, '/2/enabled', 'true'));
     const member = new Applier(nobody);
 
-    member.restore({ index: 2, term: 1, voters: [] }, snapshotOf(on));
+    member.restore({ index: 2, term: 1, voters: [] }, snapshotOf(withAuth));
     const restored = [member.auth.enabled, member.auth.user('root')?.value.password];
     const { revision } = member.auth;
-    member.restore({ index: 1, term: 1, voters: [] }, snapshotOf(off));
+    member.restore({ index: 1, term: 1, voters: [] }, snapshotOf(withoutAuth));
 
     expect(restored).toEqual([true, 'h']);
     expect([member.auth.enabled, member.auth.user('root')]).toEqual([false, undefined]);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { FairQueue } from '../../src/auth/fair-queue.js';
 
-function all(queue: FairQueue<string>): string[] {
+function drain(queue: FairQueue<string>): string[] {
   const jobs: string[] = [];
   for (let job = queue.next(); job !== undefined; job = queue.next()) jobs.push(job);
   return jobs;
@@ -12,7 +12,7 @@ describe('FairQueue', () => {
     const queue = new FairQueue<string>(10);
     for (const job of ['a1', 'a2', 'a3', 'b1', 'c1', 'b2']) queue.add([job.charAt(0)], job);
 
-    expect(all(queue)).toEqual(['a1', 'b1', 'c1', 'a2', 'b2', 'a3']);
+    expect(drain(queue)).toEqual(['a1', 'b1', 'c1', 'a2', 'b2', 'a3']);
   });
 
   it("shares an address's turns among its users", () => {
@@ -20,18 +20,18 @@ describe('FairQueue', () => {
     for (const job of ['ax1', 'ax2', 'ay1', 'az1', 'bx1'])
       queue.add([job.charAt(0), job.charAt(1)], job);
 
-    expect(all(queue)).toEqual(['ax1', 'bx1', 'ay1', 'az1', 'ax2']);
+    expect(drain(queue)).toEqual(['ax1', 'bx1', 'ay1', 'az1', 'ax2']);
   });
 
   it('evicts a job of the heaviest requester when it is full', () => {
     const queue = new FairQueue<string>(3);
     for (const job of ['a1', 'a2', 'a3']) queue.add(['a'], job);
 
-    const displaced = [queue.add(['b'], 'b1'), queue.add(['a'], 'a4'), queue.add(['c'], 'c1')];
-    const last = queue.add(['d'], 'd1');
+    const evicted = [queue.add(['b'], 'b1'), queue.add(['a'], 'a4'), queue.add(['c'], 'c1')];
+    const lastEvicted = queue.add(['d'], 'd1');
 
-    expect(displaced).toEqual(['a3', 'a4', 'a2']);
-    expect(last).toBe('d1');
-    expect(all(queue)).toEqual(['a1', 'b1', 'c1']);
+    expect(evicted).toEqual(['a3', 'a4', 'a2']);
+    expect(lastEvicted).toBe('d1');
+    expect(drain(queue)).toEqual(['a1', 'b1', 'c1']);
   });
 });

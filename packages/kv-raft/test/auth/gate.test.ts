@@ -7,43 +7,46 @@ import { authBackend, setFile } from '../support/auth-backend.js';
 import type { AuthBackend } from '../support/auth-backend.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
 
-function user(name: string, password: string, ...roles: string[]): ReturnType<typeof setFile> {
+function setUser(name: string, password: string, ...roles: string[]): ReturnType<typeof setFile> {
   const value = encodeUser({ user: name, password: fakeHash(password), roles });
   return setFile(`/2/users/${name}`, value);
 }
 
-function role(name: string, ...read: string[]): ReturnType<typeof setFile> {
-  return setFile(`/2/roles/${name}`, encodeRole({ role: name, kv: { read, write: null } }));
+function setRole(name: string, ...patterns: string[]): ReturnType<typeof setFile> {
+  return setFile(
+    `/2/roles/${name}`,
+    encodeRole({ role: name, kv: { read: patterns, write: null } }),
+  );
 }
 
 /** Auth is enabled. User bob may read /b*, and guests may read /g. */
-function gate(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher } {
+function createFixture(): { gate: Gate; backend: AuthBackend; hasher: FakeHasher } {
   const backend = authBackend();
   const hasher = new FakeHasher();
-  backend.apply(role('b', '/b*'));
-  backend.apply(role('guest', '/g'));
-  backend.apply(user('bob', 'pw', 'gone', 'b'));
-  backend.apply(user('root', 'r'));
+  backend.apply(setRole('b', '/b*'));
+  backend.apply(setRole('guest', '/g'));
+  backend.apply(setUser('bob', 'pw', 'gone', 'b'));
+  backend.apply(setUser('root', 'r'));
   backend.apply(setFile('/2/enabled', 'true'));
-  const made = new Gate(backend.auth, new Passwords(hasher, () => backend.auth.revision));
-  return { gate: made, backend, hasher };
+  const gate = new Gate(backend.auth, new Passwords(hasher, () => backend.auth.revision));
+  return { gate, backend, hasher };
 }
 
-function as(name: string, password: string): string {
+function basicAuth(name: string, password: string): string {
   return `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
 }
 
-const read = (key: string): Parameters<Gate['mayAccess']>[1] => {
+const readAccess = (key: string): Parameters<Gate['mayAccess']>[1] => {
   return { method: 'GET', key, recursive: false };
 };
 
 describe('Gate', () => {
   it('allows everything while auth is disabled, regardless of the header', async () => {
-    const { gate: made, backend, hasher } = gate();
+    const { gate, backend, hasher } = createFixture();
     backend.apply(setFile('/2/enabled', 'false'));
 
-    const key = await made.mayAccess('nonsense', read('/x'));
-    const root = await made.isRoot(undefined);
+    const key = await gate.mayAccess('nonsense', readAccess('/x'));
+    const root = await gate.isRoot(undefined);
 
     expect([key, root, hasher.asked]).toEqual(['allowed', 'allowed', []]);
   });
@@ -52,58 +55,63 @@ describe('Gate', () => {
     ['a guest reading a guest key', undefined, '/g', 'allowed'],
     ['an empty header reading a guest key', '', '/g', 'allowed'],
     ['a guest reading another key', undefined, '/b', 'refused'],
-    ['a user reading a key that one of their roles permits', as('bob', 'pw'), '/b/x', 'allowed'],
-    ['a user reading a key that only guests may read', as('bob', 'pw'), '/g', 'refused'],
-    ['root reading any key', as('root', 'r'), '/x', 'allowed'],
-    ['a wrong password reading a guest key', as('bob', 'no'), '/g', 'refused'],
-    ['an unknown user', as('none', 'pw'), '/g', 'refused'],
-    ['an unknown user named like an Object method', as('constructor', 'x'), '/g', 'refused'],
+    [
+      'a user reading a key that one of their roles permits',
+      basicAuth('bob', 'pw'),
+      '/b/x',
+      'allowed',
+    ],
+    ['a user reading a key that only guests may read', basicAuth('bob', 'pw'), '/g', 'refused'],
+    ['root reading any key', basicAuth('root', 'r'), '/x', 'allowed'],
+    ['a wrong password reading a guest key', basicAuth('bob', 'no'), '/g', 'refused'],
+    ['an unknown user', basicAuth('none', 'pw'), '/g', 'refused'],
+    ['an unknown user named like an Object method', basicAuth('constructor', 'x'), '/g', 'refused'],
     ['a malformed header', 'Basic ?', '/g', 'refused'],
-  ])('decides correctly for %s', async (_what, header, key, expected) => {
-    const { gate: made } = gate();
+  ])('decides correctly for %s', async (_label, header, key, expected) => {
+    const { gate } = createFixture();
 
-    expect(await made.mayAccess(header, read(key))).toBe(expected);
+    expect(await gate.mayAccess(header, readAccess(key))).toBe(expected);
   });
 
   it.each([
-    [as('root', 'r'), 'allowed'],
-    [as('root', 'no'), 'refused'],
-    [as('bob', 'pw'), 'refused'],
+    [basicAuth('root', 'r'), 'allowed'],
+    [basicAuth('root', 'no'), 'refused'],
+    [basicAuth('bob', 'pw'), 'refused'],
     [undefined, 'refused'],
     ['', 'refused'],
     ['Bearer x', 'refused'],
   ])('checks the header %j for root: %s', async (header, expected) => {
-    const { gate: made } = gate();
+    const { gate } = createFixture();
 
-    expect(await made.isRoot(header)).toBe(expected);
+    expect(await gate.isRoot(header)).toBe(expected);
   });
 
   it('reports busy when the hasher is overloaded', async () => {
-    const { gate: made, hasher } = gate();
+    const { gate, hasher } = createFixture();
     hasher.answer = undefined;
 
-    const key = await made.mayAccess(as('bob', 'pw'), read('/b'));
-    const root = await made.isRoot(as('root', 'r'));
+    const key = await gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));
+    const root = await gate.isRoot(basicAuth('root', 'r'));
 
     expect([key, root]).toEqual(['busy', 'busy']);
   });
 
   it('identifies the user by client certificate unless a header names one', async () => {
-    const { gate: made, hasher } = gate();
+    const { gate, hasher } = createFixture();
     const bob = { commonName: 'bob' };
-    const asked = [
-      made.mayAccess(undefined, read('/b'), bob),
-      made.mayAccess('', read('/g'), bob),
-      made.mayAccess(as('root', 'r'), read('/g'), bob),
-      made.mayAccess(as('bob', 'no'), read('/b'), bob),
-      made.mayAccess(undefined, read('/g'), { commonName: 'nobody' }),
-      made.mayAccess(undefined, read('/b'), { commonName: 'constructor' }),
-      made.isRoot(undefined, { commonName: 'root' }),
-      made.isRoot(undefined, bob),
-      made.isRoot(undefined, { commonName: 'nobody' }),
+    const decisions = [
+      gate.mayAccess(undefined, readAccess('/b'), bob),
+      gate.mayAccess('', readAccess('/g'), bob),
+      gate.mayAccess(basicAuth('root', 'r'), readAccess('/g'), bob),
+      gate.mayAccess(basicAuth('bob', 'no'), readAccess('/b'), bob),
+      gate.mayAccess(undefined, readAccess('/g'), { commonName: 'nobody' }),
+      gate.mayAccess(undefined, readAccess('/b'), { commonName: 'constructor' }),
+      gate.isRoot(undefined, { commonName: 'root' }),
+      gate.isRoot(undefined, bob),
+      gate.isRoot(undefined, { commonName: 'nobody' }),
     ];
 
-    expect(await Promise.all(asked)).toEqual([
+    expect(await Promise.all(decisions)).toEqual([
       'allowed',
       'refused',
       'allowed',
@@ -118,61 +126,65 @@ describe('Gate', () => {
   });
 
   it('rejects a password that was changed during its verification', async () => {
-    const { gate: made, backend, hasher } = gate();
+    const { gate, backend, hasher } = createFixture();
     hasher.hold();
-    const running = made.mayAccess(as('bob', 'pw'), read('/b'));
+    const decision = gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));
 
-    backend.apply(user('bob', 'new', 'b'));
+    backend.apply(setUser('bob', 'new', 'b'));
     hasher.release();
 
-    expect(await running).toBe('refused');
+    expect(await decision).toBe('refused');
     expect(hasher.asked).toEqual(['pw', 'pw']);
   });
 
   it('accepts a password that became valid during its verification', async () => {
-    const { gate: made, backend, hasher } = gate();
+    const { gate, backend, hasher } = createFixture();
     hasher.hold();
-    const running = made.mayAccess(as('bob', 'new'), read('/b'));
+    const decision = gate.mayAccess(basicAuth('bob', 'new'), readAccess('/b'));
 
-    backend.apply(user('bob', 'new', 'b'));
+    backend.apply(setUser('bob', 'new', 'b'));
     hasher.release();
 
-    expect(await running).toBe('allowed');
+    expect(await decision).toBe('allowed');
   });
 
   it('uses the roles as they are after the verification', async () => {
-    const { gate: made, backend, hasher } = gate();
+    const { gate, backend, hasher } = createFixture();
     hasher.hold();
-    const revoked = made.mayAccess(as('bob', 'pw'), read('/b'));
-    const narrowed = made.mayAccess(as('bob', 'pw'), read('/bb'));
-    const root = made.isRoot(as('bob', 'pw'));
+    const stillCovered = gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));
+    const noLongerCovered = gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/bb'));
+    const root = gate.isRoot(basicAuth('bob', 'pw'));
 
-    backend.apply(user('bob', 'pw', 'b', 'root'));
-    backend.apply(role('b', '/b'));
-    backend.apply(user('bob', 'pw', 'b'));
+    backend.apply(setUser('bob', 'pw', 'b', 'root'));
+    backend.apply(setRole('b', '/b'));
+    backend.apply(setUser('bob', 'pw', 'b'));
     hasher.release();
 
-    expect(await Promise.all([revoked, narrowed, root])).toEqual(['allowed', 'refused', 'refused']);
+    expect(await Promise.all([stillCovered, noLongerCovered, root])).toEqual([
+      'allowed',
+      'refused',
+      'refused',
+    ]);
   });
 
   it('rejects a user who was deleted during the verification', async () => {
-    const { gate: made, backend, hasher } = gate();
+    const { gate, backend, hasher } = createFixture();
     hasher.hold();
-    const running = made.isRoot(as('root', 'r'));
+    const decision = gate.isRoot(basicAuth('root', 'r'));
 
     backend.apply({ kind: 'delete', path: '/2/users/root', dir: false, recursive: false });
     hasher.release();
 
-    expect(await running).toBe('refused');
+    expect(await decision).toBe('refused');
   });
 
   it('rejects a user with a cached password after their role is revoked', async () => {
-    const { gate: made, backend } = gate();
-    const before = await made.mayAccess(as('bob', 'pw'), read('/b'));
+    const { gate, backend } = createFixture();
+    const before = await gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'));
 
-    backend.apply(user('bob', 'pw'));
+    backend.apply(setUser('bob', 'pw'));
 
     expect(before).toBe('allowed');
-    expect(await made.mayAccess(as('bob', 'pw'), read('/b'))).toBe('refused');
+    expect(await gate.mayAccess(basicAuth('bob', 'pw'), readAccess('/b'))).toBe('refused');
   });
 });

@@ -2,15 +2,15 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BcryptHasher } from '../../src/auth/hasher.js';
 
-function hasher(): BcryptHasher {
-  const made = new BcryptHasher();
-  onTestFinished(() => made.close());
-  return made;
+function createHasher(): BcryptHasher {
+  const hasher = new BcryptHasher();
+  onTestFinished(() => hasher.close());
+  return hasher;
 }
 
 describe('BcryptHasher', () => {
   it('creates salted hashes of cost 10 that it can verify', async () => {
-    const bcrypt = hasher();
+    const bcrypt = createHasher();
 
     const first = (await bcrypt.hash('pw')) ?? '';
     const second = (await bcrypt.hash('pw')) ?? '';
@@ -28,53 +28,53 @@ describe('BcryptHasher', () => {
     ['rasmuslerdorf', '$2y$07$BCryptRequires22Chrcte/VlQH0piJtjXl.0t1XkA8pw9dMXTpOq'],
     [`é ${'x'.repeat(60)}`, '$2b$05$abcdefghijklmnopqrstuuq4oyQtXaE1eNyX2IywzcBFnJeWnG1ZS'],
   ])('hashes %j to %s', async (password, hash) => {
-    const bcrypt = hasher();
+    const bcrypt = createHasher();
 
     expect(await bcrypt.hashLike(password, hash)).toBe(hash);
   });
 
   it('returns an empty string if the reference is not a bcrypt hash', async () => {
-    const bcrypt = hasher();
+    const bcrypt = createHasher();
 
-    const answers = await Promise.all(
-      ['', 'pw', '$2a$', '$1$salt$hash'].map((like) => bcrypt.hashLike('pw', like)),
+    const hashes = await Promise.all(
+      ['', 'pw', '$2a$', '$1$salt$hash'].map((reference) => bcrypt.hashLike('pw', reference)),
     );
 
-    expect(answers).toEqual(['', '', '', '']);
+    expect(hashes).toEqual(['', '', '', '']);
   });
 
   it('does not block the event loop', async () => {
-    const bcrypt = hasher();
-    let turns = 0;
-    let running = true;
-    const turn = (): void => {
-      turns += 1;
-      if (running) setImmediate(turn);
+    const bcrypt = createHasher();
+    let iterations = 0;
+    let isRunning = true;
+    const spin = (): void => {
+      iterations += 1;
+      if (isRunning) setImmediate(spin);
     };
 
-    turn();
+    spin();
     await Promise.all(Array.from({ length: 3 }, () => bcrypt.hash('pw')));
-    running = false;
+    isRunning = false;
 
-    expect(turns).toBeGreaterThan(100);
+    expect(iterations).toBeGreaterThan(100);
   });
 
   it('rejects jobs beyond 64 pending ones', async () => {
-    const bcrypt = hasher();
+    const bcrypt = createHasher();
 
-    const all = Array.from({ length: 66 }, () => bcrypt.hashLike('x', 'no hash, no work'));
-    const answers = await Promise.all(all);
+    const jobs = Array.from({ length: 66 }, () => bcrypt.hashLike('x', 'no hash, no work'));
+    const hashes = await Promise.all(jobs);
 
-    expect(answers.filter((answer) => answer === undefined)).toHaveLength(2);
+    expect(hashes.filter((hash) => hash === undefined)).toHaveLength(2);
   });
 
   it('resolves pending and new jobs with undefined once it is closed', async () => {
-    const bcrypt = hasher();
-    const waiting = bcrypt.hash('pw');
+    const bcrypt = createHasher();
+    const pending = bcrypt.hash('pw');
 
     await bcrypt.close();
 
-    expect(await waiting).toBeUndefined();
+    expect(await pending).toBeUndefined();
     expect(await bcrypt.hash('pw')).toBeUndefined();
   });
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Passwords } from '../../src/auth/passwords.js';
 import { FakeHasher, fakeHash } from '../support/fake-hasher.js';
 
-function passwords(): {
+function createFixture(): {
   hasher: FakeHasher;
   passwords: Passwords;
   change: () => void;
@@ -21,11 +21,11 @@ const bob = { name: 'bob', password: 'pw' };
 
 describe('Passwords', () => {
   it('caches a correct password', async () => {
-    const { hasher, passwords: asked } = passwords();
+    const { hasher, passwords } = createFixture();
 
     const verdicts = [
-      await asked.verify(bob, fakeHash('pw')),
-      await asked.verify(bob, fakeHash('pw')),
+      await passwords.verify(bob, fakeHash('pw')),
+      await passwords.verify(bob, fakeHash('pw')),
     ];
 
     expect(verdicts).toEqual(['right', 'right']);
@@ -33,13 +33,13 @@ describe('Passwords', () => {
   });
 
   it('never caches a wrong password', async () => {
-    const { hasher, passwords: asked } = passwords();
-    await asked.verify(bob, fakeHash('pw'));
+    const { hasher, passwords } = createFixture();
+    await passwords.verify(bob, fakeHash('pw'));
     const guess = { name: 'bob', password: 'guess' };
 
     const verdicts = [
-      await asked.verify(guess, fakeHash('pw')),
-      await asked.verify(guess, fakeHash('pw')),
+      await passwords.verify(guess, fakeHash('pw')),
+      await passwords.verify(guess, fakeHash('pw')),
     ];
 
     expect(verdicts).toEqual(['wrong', 'wrong']);
@@ -47,99 +47,105 @@ describe('Passwords', () => {
   });
 
   it('verifies again after any change to users or roles', async () => {
-    const { hasher, passwords: asked, change } = passwords();
-    await asked.verify(bob, fakeHash('pw'));
+    const { hasher, passwords, change: bumpRevision } = createFixture();
+    await passwords.verify(bob, fakeHash('pw'));
 
-    change();
-    await asked.verify(bob, fakeHash('pw'));
+    bumpRevision();
+    await passwords.verify(bob, fakeHash('pw'));
 
     expect(hasher.asked).toEqual(['pw', 'pw']);
   });
 
   it('does not cache a password that was verified while users changed', async () => {
-    const { hasher, passwords: asked, change } = passwords();
+    const { hasher, passwords, change: bumpRevision } = createFixture();
     hasher.hold();
-    const running = asked.verify(bob, fakeHash('pw'));
-    change();
-    const other = asked.verify({ name: 'eve', password: 'other' }, fakeHash('other'));
+    const running = passwords.verify(bob, fakeHash('pw'));
+    bumpRevision();
+    const other = passwords.verify({ name: 'eve', password: 'other' }, fakeHash('other'));
     hasher.release();
 
     const verdicts = await Promise.all([running, other]);
-    await asked.verify(bob, fakeHash('pw'));
+    await passwords.verify(bob, fakeHash('pw'));
 
     expect(verdicts).toEqual(['right', 'right']);
     expect(hasher.asked).toEqual(['pw', 'other', 'pw']);
   });
 
   it('does not apply a cached result to another user or hash', async () => {
-    const { passwords: asked } = passwords();
-    await asked.verify(bob, fakeHash('pw'));
+    const { passwords } = createFixture();
+    await passwords.verify(bob, fakeHash('pw'));
 
-    const other = await asked.verify({ name: 'eve', password: 'pw' }, fakeHash('other'));
-    const changed = await asked.verify(bob, fakeHash('new'));
-    const shifted = await asked.verify({ name: 'bobp', password: 'w' }, fakeHash('pw'));
+    const other = await passwords.verify({ name: 'eve', password: 'pw' }, fakeHash('other'));
+    const changed = await passwords.verify(bob, fakeHash('new'));
+    const shifted = await passwords.verify({ name: 'bobp', password: 'w' }, fakeHash('pw'));
 
     expect([other, changed, shifted]).toEqual(['wrong', 'wrong', 'wrong']);
   });
 
   it('shares one verification among concurrent identical requests', async () => {
-    const { hasher, passwords: asked } = passwords();
+    const { hasher, passwords } = createFixture();
     hasher.hold();
 
-    const all = Array.from({ length: 20 }, () => asked.verify(bob, fakeHash('pw')));
+    const verifications = Array.from({ length: 20 }, () => passwords.verify(bob, fakeHash('pw')));
     hasher.release();
 
-    expect(new Set(await Promise.all(all))).toEqual(new Set(['right']));
+    expect(new Set(await Promise.all(verifications))).toEqual(new Set(['right']));
     expect(hasher.asked).toEqual(['pw']);
   });
 
   it('runs bcrypt for a nonexistent user too, and always fails', async () => {
-    const { hasher, passwords: asked } = passwords();
+    const { hasher, passwords } = createFixture();
 
-    const verdict = await asked.verify({ name: 'none', password: '.' }, undefined);
-    const noHash = await asked.verify(bob, 'pw');
+    const verdict = await passwords.verify({ name: 'none', password: '.' }, undefined);
+    const noHash = await passwords.verify(bob, 'pw');
 
     expect([verdict, noHash]).toEqual(['wrong', 'wrong']);
     expect(hasher.asked).toEqual(['.', 'pw']);
   });
 
   it('rejects a password over 72 bytes without running bcrypt', async () => {
-    const { hasher, passwords: asked } = passwords();
-    const long = 'é'.repeat(36);
+    const { hasher, passwords } = createFixture();
+    const longestPassword = 'é'.repeat(36);
 
-    const fits = await asked.verify({ name: 'bob', password: long }, fakeHash(long));
-    const above = await asked.verify({ name: 'bob', password: `${long}x` }, fakeHash(`${long}x`));
+    const atLimit = await passwords.verify(
+      { name: 'bob', password: longestPassword },
+      fakeHash(longestPassword),
+    );
+    const overLimit = await passwords.verify(
+      { name: 'bob', password: `${longestPassword}x` },
+      fakeHash(`${longestPassword}x`),
+    );
 
-    expect([fits, above]).toEqual(['right', 'wrong']);
-    expect(hasher.asked).toEqual([long]);
+    expect([atLimit, overLimit]).toEqual(['right', 'wrong']);
+    expect(hasher.asked).toEqual([longestPassword]);
   });
 
   it('reports busy when the hasher is overloaded', async () => {
-    const { hasher, passwords: asked } = passwords();
+    const { hasher, passwords } = createFixture();
     hasher.answer = undefined;
 
-    const busy = await asked.verify(bob, fakeHash('pw'));
+    const busy = await passwords.verify(bob, fakeHash('pw'));
     hasher.answer = 'hash';
-    const later = await asked.verify(bob, fakeHash('pw'));
+    const later = await passwords.verify(bob, fakeHash('pw'));
 
     expect([busy, later]).toEqual(['busy', 'right']);
   });
 
   it('limits pending guesses per user, so that other users get through', async () => {
-    const { passwords: asked } = passwords();
+    const { passwords } = createFixture();
     const guesses = Array.from({ length: 20 }, (_, i) => ({ name: 'bob', password: `guess${i}` }));
-    const nobodies = guesses.map(({ password }, i) => ({ name: `nobody${i}`, password }));
+    const unknownUsers = guesses.map(({ password }, i) => ({ name: `nobody${i}`, password }));
 
-    const all = [
-      ...guesses.map((guess) => asked.verify(guess, fakeHash('pw'))),
-      ...nobodies.map((nobody) => asked.verify(nobody, undefined)),
-      asked.verify({ name: 'root', password: 'pw' }, fakeHash('pw')),
+    const verifications = [
+      ...guesses.map((guess) => passwords.verify(guess, fakeHash('pw'))),
+      ...unknownUsers.map((unknownUser) => passwords.verify(unknownUser, undefined)),
+      passwords.verify({ name: 'root', password: 'pw' }, fakeHash('pw')),
     ];
-    const verdicts = await Promise.all(all);
-    const later = await asked.verify(bob, fakeHash('pw'));
+    const verdicts = await Promise.all(verifications);
+    const later = await passwords.verify(bob, fakeHash('pw'));
 
-    const count = (wanted: string, of: readonly string[]): number =>
-      of.filter((verdict) => verdict === wanted).length;
+    const count = (expected: string, list: readonly string[]): number =>
+      list.filter((verdict) => verdict === expected).length;
     expect(count('wrong', verdicts.slice(0, 20))).toBe(8);
     expect(count('wrong', verdicts.slice(20, 40))).toBe(8);
     expect(count('busy', verdicts)).toBe(24);
@@ -147,32 +153,32 @@ describe('Passwords', () => {
   });
 
   it('serves another address before a flood has been worked off', async () => {
-    const { hasher, passwords: asked } = passwords();
+    const { hasher, passwords } = createFixture();
     hasher.hold();
     const flood = Array.from({ length: 100 }, (_, i) => {
       const guess = { name: `user${i % 20}`, password: `guess${i}` };
-      return asked.verify(guess, fakeHash('pw'), `10.0.0.${i % 3}`);
+      return passwords.verify(guess, fakeHash('pw'), `10.0.0.${i % 3}`);
     });
 
-    const honest = asked.verify(bob, fakeHash('pw'), '10.9.9.9');
+    const legitimate = passwords.verify(bob, fakeHash('pw'), '10.9.9.9');
     hasher.release();
 
-    expect(await honest).toBe('right');
+    expect(await legitimate).toBe('right');
     expect(hasher.asked.indexOf('pw')).toBeLessThan(62);
     const verdicts = await Promise.all(flood);
     expect(verdicts.filter((verdict) => verdict === 'wrong').length).toBeLessThan(50);
   });
 
   it('evicts a cached password after 4096 newer ones', async () => {
-    const { hasher, passwords: asked } = passwords();
-    await asked.verify(bob, fakeHash('pw'));
+    const { hasher, passwords } = createFixture();
+    await passwords.verify(bob, fakeHash('pw'));
 
     for (let i = 0; i < 4096; i += 1) {
-      await asked.verify({ name: `u${i}`, password: 'pw' }, fakeHash('pw'));
+      await passwords.verify({ name: `u${i}`, password: 'pw' }, fakeHash('pw'));
     }
     hasher.asked.length = 0;
-    await asked.verify({ name: 'u4095', password: 'pw' }, fakeHash('pw'));
-    await asked.verify(bob, fakeHash('pw'));
+    await passwords.verify({ name: 'u4095', password: 'pw' }, fakeHash('pw'));
+    await passwords.verify(bob, fakeHash('pw'));
 
     expect(hasher.asked).toEqual(['pw']);
   });

@@ -5,16 +5,16 @@ import { rootRole } from '../../src/auth/auth-data.js';
 import { permits } from '../../src/auth/permissions.js';
 import type { KeyAccess } from '../../src/auth/permissions.js';
 
-function reader(...read: string[]): Parameters<typeof permits>[0] {
+function readerRole(...read: string[]): Parameters<typeof permits>[0] {
   return { role: 'r', kv: { read, write: null } };
 }
 
-function writer(...write: string[]): Parameters<typeof permits>[0] {
+function writerRole(...write: string[]): Parameters<typeof permits>[0] {
   return { role: 'w', kv: { read: null, write } };
 }
 
-const single = { recursive: false };
-const deep = { recursive: true };
+const nonRecursive = { recursive: false };
+const recursively = { recursive: true };
 
 describe('a pattern', () => {
   it.each([
@@ -45,10 +45,10 @@ describe('a pattern', () => {
     ['/a/../b', '/b', false],
     ['/a\0*', '/a', false],
   ])('%j permits reading %j: %s', (pattern, key, expected) => {
-    const reads = permits(reader(pattern), { method: 'GET', key, ...single });
-    const heads = permits(reader(pattern), { method: 'HEAD', key, ...single });
+    const mayRead = permits(readerRole(pattern), { method: 'GET', key, ...nonRecursive });
+    const mayHead = permits(readerRole(pattern), { method: 'HEAD', key, ...nonRecursive });
 
-    expect([reads, heads]).toEqual([expected, expected]);
+    expect([mayRead, mayHead]).toEqual([expected, expected]);
   });
 
   it.each([
@@ -60,35 +60,35 @@ describe('a pattern', () => {
     ['/*', '/', true],
     ['/a*', '/', false],
   ])('%j permits reading %j recursively: %s', (pattern, key, expected) => {
-    const access: KeyAccess = { method: 'GET', key, ...deep };
+    const access: KeyAccess = { method: 'GET', key, ...recursively };
 
-    expect(permits(reader(pattern), access)).toBe(expected);
+    expect(permits(readerRole(pattern), access)).toBe(expected);
   });
 
   it.each([
-    ['PUT', '/a/*', '/a', single, false],
-    ['DELETE', '/a/*', '/a', deep, false],
-    ['POST', '/a/*', '/a', single, true],
-    ['PUT', '/a/*', '/a/b', single, true],
-    ['DELETE', '/a*', '/a', deep, true],
-    ['DELETE', '/a', '/a', deep, false],
-    ['DELETE', '/a', '/a', single, true],
-    ['POST', '/a', '/a', single, true],
-  ] as const)('permits %s with %j on %j %j: %s', (method, pattern, key, how, expected) => {
-    expect(permits(writer(pattern), { method, key, ...how })).toBe(expected);
+    ['PUT', '/a/*', '/a', nonRecursive, false],
+    ['DELETE', '/a/*', '/a', recursively, false],
+    ['POST', '/a/*', '/a', nonRecursive, true],
+    ['PUT', '/a/*', '/a/b', nonRecursive, true],
+    ['DELETE', '/a*', '/a', recursively, true],
+    ['DELETE', '/a', '/a', recursively, false],
+    ['DELETE', '/a', '/a', nonRecursive, true],
+    ['POST', '/a', '/a', nonRecursive, true],
+  ] as const)('permits %s with %j on %j %j: %s', (method, pattern, key, recursion, expected) => {
+    expect(permits(writerRole(pattern), { method, key, ...recursion })).toBe(expected);
   });
 });
 
 describe('a role', () => {
   it('keeps read and write permissions separate', () => {
-    const reads = permits(reader('/*'), { method: 'PUT', key: '/a', ...single });
-    const writes = permits(writer('/*'), { method: 'GET', key: '/a', ...single });
+    const readerMayWrite = permits(readerRole('/*'), { method: 'PUT', key: '/a', ...nonRecursive });
+    const writerMayRead = permits(writerRole('/*'), { method: 'GET', key: '/a', ...nonRecursive });
 
-    expect([reads, writes]).toEqual([false, false]);
+    expect([readerMayWrite, writerMayRead]).toEqual([false, false]);
   });
 
   it('permits nothing for an unknown method, even with wildcard patterns', () => {
-    const all = { role: 'r', kv: { read: ['*'], write: ['*'] } };
+    const wildcardRole = { role: 'r', kv: { read: ['*'], write: ['*'] } };
     const methods = [
       'PATCH',
       'get',
@@ -97,13 +97,15 @@ describe('a role', () => {
       'OPTIONS',
     ] as unknown as KeyAccess['method'][];
 
-    const allowed = methods.filter((method) => permits(all, { method, key: '/a', ...single }));
+    const allowed = methods.filter((method) =>
+      permits(wildcardRole, { method, key: '/a', ...nonRecursive }),
+    );
 
     expect(allowed).toEqual([]);
   });
 
   it('permits everything if it is root', () => {
-    expect(permits(rootRole, { method: 'DELETE', key: '/', ...deep })).toBe(true);
+    expect(permits(rootRole, { method: 'DELETE', key: '/', ...recursively })).toBe(true);
   });
 
   it('never permits a key outside the prefixes of its patterns', () => {
@@ -113,10 +115,16 @@ describe('a role', () => {
     const method = fc.constantFrom<KeyAccess['method']>('GET', 'HEAD', 'PUT', 'POST', 'DELETE');
 
     fc.assert(
-      fc.property(fc.array(pattern), key, method, fc.boolean(), (patterns, at, by, recursive) => {
-        const role = { role: 'r', kv: { read: patterns, write: patterns } };
-        return !permits(role, { method: by, key: at, recursive });
-      }),
+      fc.property(
+        fc.array(pattern),
+        key,
+        method,
+        fc.boolean(),
+        (patterns, sampleKey, sampleMethod, recursive) => {
+          const role = { role: 'r', kv: { read: patterns, write: patterns } };
+          return !permits(role, { method: sampleMethod, key: sampleKey, recursive });
+        },
+      ),
     );
   });
 });

@@ -24,27 +24,27 @@ import {
 } from '../support/members.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const target = '/backup';
+const backupDir = '/backup';
 
-function backedUp(fs: DiskFs, more: Partial<BackupOptions> = {}): Promise<BackupResult> {
+function runBackUp(fs: DiskFs, overrides: Partial<BackupOptions> = {}): Promise<BackupResult> {
   return backUp({
     ...options(fs),
     from: { dataDir },
-    to: { dataDir: target },
+    to: { dataDir: backupDir },
     prng: seededPrng(1),
-    ...more,
+    ...overrides,
   });
 }
 
 /** Returns the contents of every file in `dirs`, by path. */
-async function files(fs: DiskFs, ...folders: string[]): Promise<Record<string, string>> {
-  const found: Record<string, string> = {};
-  for (const folder of folders) {
-    for (const name of await fs.list(folder)) {
-      found[`${folder}/${name}`] = (await fs.readFile(`${folder}/${name}`)).bytes.toString('hex');
+async function readFilesAsHex(fs: DiskFs, ...dirs: string[]): Promise<Record<string, string>> {
+  const contents: Record<string, string> = {};
+  for (const dir of dirs) {
+    for (const name of await fs.list(dir)) {
+      contents[`${dir}/${name}`] = (await fs.readFile(`${dir}/${name}`)).bytes.toString('hex');
     }
   }
-  return found;
+  return contents;
 }
 
 describe('backUp', () => {
@@ -52,14 +52,14 @@ describe('backUp', () => {
     const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
     await save(storage, [entries(3, 6, 2)], hard(2, 4, 'a1'));
 
-    const result = await backedUp(disk);
+    const result = await runBackUp(disk);
 
-    const copy = await open(disk, { dataDir: target });
-    expect(texts(copy.recovered.entries)).toEqual(
+    const backup = await open(disk, { dataDir: backupDir });
+    expect(texts(backup.recovered.entries)).toEqual(
       texts([...entries(1, 2, 1), ...entries(3, 6, 2)]),
     );
-    expect(copy.recovered.hardState).toEqual({ term: 2, vote: undefined, commit: 4 });
-    expect(copy.recovered.identity).toEqual(result.identity);
+    expect(backup.recovered.hardState).toEqual({ term: 2, vote: undefined, commit: 4 });
+    expect(backup.recovered.identity).toEqual(result.identity);
     expect([result.lastIndex, result.commitIndex]).toEqual([6, 4]);
     expect(result.identity.memberId).toMatch(/^[1-9a-f][0-9a-f]{8,15}$/);
     expect(new Set([...Object.values(result.identity), ...Object.values(identity)]).size).toBe(4);
@@ -69,8 +69,8 @@ describe('backUp', () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 1, 1), hardState: hard(1, 1) });
 
-    const first = await backedUp(disk, { prng: seededPrng(1) });
-    const second = await backedUp(disk, { prng: seededPrng(2), to: { dataDir: '/other' } });
+    const first = await runBackUp(disk, { prng: seededPrng(1) });
+    const second = await runBackUp(disk, { prng: seededPrng(2), to: { dataDir: '/other' } });
 
     expect(second.identity.clusterId).not.toBe(first.identity.clusterId);
     expect(second.identity.memberId).not.toBe(first.identity.memberId);
@@ -78,14 +78,14 @@ describe('backUp', () => {
 
   it('copies the newest snapshot and only the entries after it', async () => {
     const { disk, storage } = await openNew({ entries: entries(1, 1, 1), hardState: hard(1, 1) });
-    for (let last = 10; last <= 40; last += 10) {
-      await save(storage, [entries(last - 8, last + 1, 1)], hard(1, last));
-      await snapshot(storage, { index: last, term: 1 }, `state ${last}`);
+    for (let lastIndex = 10; lastIndex <= 40; lastIndex += 10) {
+      await save(storage, [entries(lastIndex - 8, lastIndex + 1, 1)], hard(1, lastIndex));
+      await snapshot(storage, { index: lastIndex, term: 1 }, `state ${lastIndex}`);
     }
 
-    await backedUp(disk);
+    await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: target });
+    const { recovered } = await open(disk, { dataDir: backupDir });
     expect(snapshotText(recovered)).toBe('state 40');
     expect(recovered.snapshot?.meta).toEqual({ index: 40, term: 1, voters: ['a1'] });
     expect(texts(recovered.entries)).toEqual(texts(entries(41, 41, 1)));
@@ -97,16 +97,16 @@ describe('backUp', () => {
     await snapshot(storage, { index: 4, term: 1 }, 'state 4');
     await snapshot(storage, { index: 8, term: 1 }, 'state 8');
     const [, newest = ''] = (await disk.list(snapFolder)).sort();
-    const damaged = join(snapFolder, newest);
-    disk.overwrite(damaged, Buffer.from(disk.bytes(damaged)).fill('?', 20, 21));
-    const before = await files(disk, walFolder, snapFolder);
+    const corruptPath = join(snapFolder, newest);
+    disk.overwrite(corruptPath, Buffer.from(disk.bytes(corruptPath)).fill('?', 20, 21));
+    const before = await readFilesAsHex(disk, walFolder, snapFolder);
 
-    await backedUp(disk);
+    await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: target });
+    const { recovered } = await open(disk, { dataDir: backupDir });
     expect(snapshotText(recovered)).toBe('state 4');
     expect(texts(recovered.entries)).toEqual(texts(entries(5, 9, 1)));
-    expect(await files(disk, walFolder, snapFolder)).toEqual(before);
+    expect(await readFilesAsHex(disk, walFolder, snapFolder)).toEqual(before);
   });
 
   it('omits a partial write and does not disturb a running member', async () => {
@@ -118,12 +118,12 @@ describe('backUp', () => {
     const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
     disk.overwrite(path, Buffer.from(bytes).fill(0xab, end, end + 7));
 
-    await backedUp(disk);
+    await runBackUp(disk);
     disk.overwrite(path, bytes);
     await save(storage, [entries(5, 5, 1)], hard(1, 5));
     await storage.close();
 
-    expect(texts((await open(disk, { dataDir: target })).recovered.entries)).toEqual(
+    expect(texts((await open(disk, { dataDir: backupDir })).recovered.entries)).toEqual(
       texts(entries(1, 4, 1)),
     );
     expect(texts((await open(disk)).recovered.entries)).toEqual(texts(entries(1, 5, 1)));
@@ -134,14 +134,14 @@ describe('backUp', () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) });
     const list = disk.list.bind(disk);
-    disk.list = async (folder) => {
+    disk.list = async (dir) => {
       disk.list = list;
-      return [...(await list(folder)), '0000000000000001-0000000000000004.wal'];
+      return [...(await list(dir)), '0000000000000001-0000000000000004.wal'];
     };
 
-    await backedUp(disk);
+    await runBackUp(disk);
 
-    const { recovered } = await open(disk, { dataDir: target });
+    const { recovered } = await open(disk, { dataDir: backupDir });
     expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
   });
 
@@ -149,25 +149,25 @@ describe('backUp', () => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 3, 1), hardState: hard(1, 3) }, { walDir: '/wal' });
 
-    await backedUp(disk, {
+    await runBackUp(disk, {
       from: { dataDir, walDir: '/wal' },
-      to: { dataDir: target, walDir: '/backup-wal' },
+      to: { dataDir: backupDir, walDir: '/backup-wal' },
     });
 
-    const { recovered } = await open(disk, { dataDir: target, walDir: '/backup-wal' });
+    const { recovered } = await open(disk, { dataDir: backupDir, walDir: '/backup-wal' });
     expect(texts(recovered.entries)).toEqual(texts(entries(1, 3, 1)));
   });
 });
 
 describe('backUp errors', () => {
   it('rejects a target that already contains a member, and leaves it intact', async () => {
-    const folder = temporaryFolder();
-    mkdirSync(join(folder, 'to', 'member'), { recursive: true });
-    const to = { dataDir: join(folder, 'to') };
+    const dir = temporaryFolder();
+    mkdirSync(join(dir, 'to', 'member'), { recursive: true });
+    const to = { dataDir: join(dir, 'to') };
 
-    const done = backedUp(realDiskFs, { from: { dataDir: join(folder, 'from') }, to });
+    const backupPromise = runBackUp(realDiskFs, { from: { dataDir: join(dir, 'from') }, to });
 
-    await expect(done).rejects.toMatchObject({
+    await expect(backupPromise).rejects.toMatchObject({
       code: 'E_DATA_DIR_ACCESS',
       message:
         `cannot back up to ${to.dataDir}: it already contains the data of a member. Specify a ` +
@@ -177,12 +177,12 @@ describe('backUp errors', () => {
   });
 
   it('rejects a source without a member, and names the flag to use', async () => {
-    const folder = temporaryFolder();
-    const to = { dataDir: join(folder, 'to') };
+    const dir = temporaryFolder();
+    const to = { dataDir: join(dir, 'to') };
 
-    const done = backedUp(realDiskFs, { from: { dataDir: folder }, to });
+    const backupPromise = runBackUp(realDiskFs, { from: { dataDir: dir }, to });
 
-    await expect(done).rejects.toMatchObject({
+    await expect(backupPromise).rejects.toMatchObject({
       code: 'E_DATA_DIR_ACCESS',
       message: expect.stringMatching(/it contains no member .*--data-dir/) as string,
     });
@@ -192,26 +192,26 @@ describe('backUp errors', () => {
   it.each([
     ['with a corrupt log', 'E_WAL_DAMAGED'],
     ['whose snapshots are missing', 'E_SNAPSHOT_MISSING'],
-  ])('rejects a member %s', async (what, code) => {
+  ])('rejects a member %s', async (scenario, code) => {
     const { disk, storage } = await openNew(
       { entries: entries(1, 1, 1), hardState: hard(1, 1) },
       { maxWals: 1 },
     );
-    for (let last = 41; last <= 241; last += 40) {
-      await save(storage, [entries(last - 39, last, 1)], hard(1, last));
-      await snapshot(storage, { index: last, term: 1 }, 'state');
+    for (let lastIndex = 41; lastIndex <= 241; lastIndex += 40) {
+      await save(storage, [entries(lastIndex - 39, lastIndex, 1)], hard(1, lastIndex));
+      await snapshot(storage, { index: lastIndex, term: 1 }, 'state');
     }
     await storage.close();
-    if (what.includes('log')) {
+    if (scenario.includes('log')) {
       const [first = ''] = (await disk.list(walFolder)).sort();
-      const damaged = join(walFolder, first);
-      disk.overwrite(damaged, Buffer.from(disk.bytes(damaged)).fill('?', 80, 81));
+      const corruptPath = join(walFolder, first);
+      disk.overwrite(corruptPath, Buffer.from(disk.bytes(corruptPath)).fill('?', 80, 81));
     } else await disk.remove(snapFolder).then(() => disk.makeDirectory(snapFolder));
     const logger = new RecordingLog();
 
-    const done = backedUp(disk, { logger });
+    const backupPromise = runBackUp(disk, { logger });
 
-    await expect(done).rejects.toMatchObject({ code });
-    expect(await disk.exists(`${target}/member`)).toBe(false);
+    await expect(backupPromise).rejects.toMatchObject({ code });
+    expect(await disk.exists(`${backupDir}/member`)).toBe(false);
   });
 });

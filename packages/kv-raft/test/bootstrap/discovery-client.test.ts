@@ -13,7 +13,7 @@ import { fakeHttp } from '../support/fake-http.js';
 import type { FakeAnswer } from '../support/fake-http.js';
 import { startSingleMember, temporaryDirectory } from '../support/member.js';
 
-function options(url: string, dataDir: string, name = 'n1', port = 9): DiscoveryOptions {
+function discoveryOptions(url: string, dataDir: string, name = 'n1', port = 9): DiscoveryOptions {
   return {
     url,
     name,
@@ -29,49 +29,53 @@ function options(url: string, dataDir: string, name = 'n1', port = 9): Discovery
   };
 }
 
-const joinDiscovery = (given: DiscoveryOptions) =>
-  joinAs(given, memberId(given.peerUrls, given.url));
+const joinDiscovery = (options: DiscoveryOptions) =>
+  joinAs(options, memberId(options.peerUrls, options.url));
 
-type Seat = readonly [key: string, value: string];
+type Registration = readonly [key: string, value: string];
 
 /** Returns a request handler for a discovery token with the given size and registrations. */
-function token(size: string, ...seats: readonly Seat[]) {
-  return (asked: string): FakeAnswer | undefined => {
-    if (asked.includes('/_config/size')) {
+function fakeToken(size: string, ...registrations: readonly Registration[]) {
+  return (request: string): FakeAnswer | undefined => {
+    if (request.includes('/_config/size')) {
       return { body: `{"action":"get","node":{"key":"/T/_config/size","value":"${size}"}}` };
     }
-    if (asked.startsWith('GET /T?quorum')) {
+    if (request.startsWith('GET /T?quorum')) {
       const nodes = [
         { key: '/T/_config', dir: true, createdIndex: 1 },
-        ...seats.map(([key, value], i) => ({ key: `/T/${key}`, value, createdIndex: i + 2 })),
+        ...registrations.map(([key, value], i) => ({
+          key: `/T/${key}`,
+          value,
+          createdIndex: i + 2,
+        })),
       ];
       const body = JSON.stringify({ action: 'get', node: { key: '/T', dir: true, nodes } });
       return { body, headers: { 'X-Etcd-Index': '40' } };
     }
-    if (asked.startsWith('PUT')) return { status: 201, body: '{"action":"create","node":{}}' };
+    if (request.startsWith('PUT')) return { status: 201, body: '{"action":"create","node":{}}' };
     return undefined;
   };
 }
 
-const other: Seat = ['1', 'n0=http://127.0.0.1:1'];
+const otherMember: Registration = ['1', 'n0=http://127.0.0.1:1'];
 
 describe('discovery requests', () => {
   it('sends the same requests as etcd, in the same order', async () => {
     await using directory = await temporaryDirectory();
-    const seats: Seat[] = [];
-    await using service = await fakeHttp((asked) => {
-      const registered = /^PUT \/T\/(\w+)/.exec(asked)?.[1];
-      if (registered !== undefined) seats.push([registered, 'n1=http://127.0.0.1:9']);
-      if (asked.includes('wait=true')) {
-        seats.push(other);
+    const registrations: Registration[] = [];
+    await using service = await fakeHttp((request) => {
+      const registeredKey = /^PUT \/T\/(\w+)/.exec(request)?.[1];
+      if (registeredKey !== undefined) registrations.push([registeredKey, 'n1=http://127.0.0.1:9']);
+      if (request.includes('wait=true')) {
+        registrations.push(otherMember);
         return { body: '{}' };
       }
-      return token('2', ...seats)(asked);
+      return fakeToken('2', ...registrations)(request);
     });
     const url = `${service.url}/T`;
     const id = memberId(['http://127.0.0.1:9'], url);
 
-    const result = await joinDiscovery(options(url, directory.path));
+    const result = await joinDiscovery(discoveryOptions(url, directory.path));
 
     const query = '?quorum=false&recursive=false&sorted=false';
     expect(service.asked).toEqual([
@@ -95,14 +99,17 @@ describe('discovery requests', () => {
 
   it('follows redirects', async () => {
     await using directory = await temporaryDirectory();
-    const own: Seat = [memberId(['http://127.0.0.1:9'], 'x'), 'n1=http://127.0.0.1:9'];
-    await using target = await fakeHttp((asked) => token('1', own)(asked));
-    await using service = await fakeHttp((asked) => ({
+    const localMember: Registration = [
+      memberId(['http://127.0.0.1:9'], 'x'),
+      'n1=http://127.0.0.1:9',
+    ];
+    await using target = await fakeHttp((request) => fakeToken('1', localMember)(request));
+    await using service = await fakeHttp((request) => ({
       status: 307,
-      headers: { Location: `${target.url}${asked.split(' ')[1] ?? ''}` },
+      headers: { Location: `${target.url}${request.split(' ')[1] ?? ''}` },
     }));
 
-    const result = await joinDiscovery(options(`${service.url}/T`, directory.path));
+    const result = await joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
     expect(result.kind).toBe('full');
     expect(target.asked.length).toBe(service.asked.length);
@@ -112,22 +119,24 @@ describe('discovery requests', () => {
     await using directory = await temporaryDirectory();
     await using service = await fakeHttp(() => ({ status: 404, body: 'gone' }));
 
-    await joinDiscovery(options(`${service.url}/T/`, directory.path)).catch(() => undefined);
+    await joinDiscovery(discoveryOptions(`${service.url}/T/`, directory.path)).catch(
+      () => undefined,
+    );
 
     expect(service.asked[0]).toMatch(/^GET \/T\/_config\/size\?/);
   });
 
   it('deletes its registration if another member takes the last slot first', async () => {
     await using directory = await temporaryDirectory();
-    const seats: Seat[] = [other];
-    await using service = await fakeHttp((asked) => {
-      if (asked.startsWith('PUT')) seats.push(['2', 'n2=http://127.0.0.1:2']);
-      if (asked.startsWith('DELETE')) return { body: '{}' };
-      return token('2', ...seats)(asked);
+    const registrations: Registration[] = [otherMember];
+    await using service = await fakeHttp((request) => {
+      if (request.startsWith('PUT')) registrations.push(['2', 'n2=http://127.0.0.1:2']);
+      if (request.startsWith('DELETE')) return { body: '{}' };
+      return fakeToken('2', ...registrations)(request);
     });
     const url = `${service.url}/T`;
 
-    const result = await joinDiscovery(options(url, directory.path));
+    const result = await joinDiscovery(discoveryOptions(url, directory.path));
 
     expect(result.kind).toBe('full');
     expect(service.asked.at(-1)).toBe(`DELETE /T/${memberId(['http://127.0.0.1:9'], url)}`);
@@ -136,11 +145,11 @@ describe('discovery requests', () => {
   it('retries after a 5xx response', async () => {
     await using directory = await temporaryDirectory();
     let failures = 2;
-    await using service = await fakeHttp((asked) =>
-      failures-- > 0 ? { status: 503 } : token('1', other)(asked),
+    await using service = await fakeHttp((request) =>
+      failures-- > 0 ? { status: 503 } : fakeToken('1', otherMember)(request),
     );
 
-    const result = await joinDiscovery(options(`${service.url}/T`, directory.path));
+    const result = await joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
     expect(result.kind).toBe('full');
     expect(service.asked.length).toBe(4);
@@ -175,45 +184,45 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
       { status: 401, body: '{"errorCode":110,"message":"auth","cause":"who?","index":0}' },
       '110: auth (who?)',
     ],
-  ])('fails when %s', async (_when, answer, why) => {
+  ])('fails when %s', async (_scenario, response, message) => {
     await using directory = await temporaryDirectory();
-    await using service = await fakeHttp(() => answer);
+    await using service = await fakeHttp(() => response);
 
-    const joining = joinDiscovery(options(`${service.url}/T`, directory.path));
+    const joinPromise = joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
-    await expect(joining).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
-      message: expect.stringContaining(why) as string,
+      message: expect.stringContaining(message) as string,
     });
   });
 
   it.each([
     ['two members have the same name', 'n1=http://127.0.0.1:2', 'duplicated name'],
     ['a registration has an invalid URL', 'n2=nowhere', 'discovery: invalid URL'],
-  ])('fails when %s', async (_when, value, why) => {
+  ])('fails when %s', async (_scenario, value, message) => {
     await using directory = await temporaryDirectory();
-    const first: Seat = ['1', 'n1=http://127.0.0.1:1'];
-    await using service = await fakeHttp(token('2', first, ['2', value]));
+    const first: Registration = ['1', 'n1=http://127.0.0.1:1'];
+    await using service = await fakeHttp(fakeToken('2', first, ['2', value]));
 
-    const joining = joinDiscovery(options(`${service.url}/T`, directory.path));
+    const joinPromise = joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
-    await expect(joining).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
-      message: expect.stringContaining(why) as string,
+      message: expect.stringContaining(message) as string,
     });
   });
 
   it('fails when the member ID is registered but the data directory has no record of it', async () => {
     await using directory = await temporaryDirectory();
-    await using service = await fakeHttp((asked) =>
-      asked.startsWith('PUT')
+    await using service = await fakeHttp((request) =>
+      request.startsWith('PUT')
         ? { status: 412, body: '{"errorCode":105,"message":"Key already exists","index":9}' }
-        : token('2', other)(asked),
+        : fakeToken('2', otherMember)(request),
     );
 
-    const joining = joinDiscovery(options(`${service.url}/T`, directory.path));
+    const joinPromise = joinDiscovery(discoveryOptions(`${service.url}/T`, directory.path));
 
-    await expect(joining).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message: expect.stringMatching(
         /^member "n1" has previously registered .* use a new discovery token/,
@@ -223,7 +232,7 @@ describe('permanent discovery failures (E_DISCOVERY)', () => {
 });
 
 describe('discovery against a real store', () => {
-  async function issue(url: string, size: number): Promise<string> {
+  async function createToken(url: string, size: number): Promise<string> {
     await form(url, 'PUT', '/v2/keys/tokens/T/_config/size', `value=${size}`);
     return `${url}/v2/keys/tokens/T`;
   }
@@ -231,18 +240,18 @@ describe('discovery against a real store', () => {
   it('forms the cluster from the first members and keeps no key for an extra one', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
-    const url = await issue(store.url, 2);
-    const member = (name: string, port: number): DiscoveryOptions =>
-      options(url, join(directory.path, name), name, port);
+    const url = await createToken(store.url, 2);
+    const memberOptions = (name: string, port: number): DiscoveryOptions =>
+      discoveryOptions(url, join(directory.path, name), name, port);
 
     const [a, b] = await Promise.all([
-      joinDiscovery(member('a', 1)),
-      joinDiscovery(member('b', 2)),
+      joinDiscovery(memberOptions('a', 1)),
+      joinDiscovery(memberOptions('b', 2)),
     ]);
-    const late = await joinDiscovery(member('c', 3));
+    const extraMember = await joinDiscovery(memberOptions('c', 3));
 
     const keys = parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
-    expect([a.kind, b.kind, late.kind]).toEqual(['cluster', 'cluster', 'full']);
+    expect([a.kind, b.kind, extraMember.kind]).toEqual(['cluster', 'cluster', 'full']);
     expect(new Set(a.cluster.keys())).toEqual(new Set(['a', 'b']));
     expect([...b.cluster]).toEqual([...a.cluster]);
     expect(keys).toHaveLength(2);
@@ -251,21 +260,28 @@ describe('discovery against a real store', () => {
   it('reuses the registration of a member that was killed while waiting', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
-    const url = await issue(store.url, 2);
-    const killed = new AbortController();
-    const registered = async (): Promise<true | undefined> => {
+    const url = await createToken(store.url, 2);
+    const killSwitch = new AbortController();
+    const checkRegistered = async (): Promise<true | undefined> => {
       const nodes = parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes ?? [];
       return nodes.length === 1 ? true : undefined;
     };
 
-    const first = joinDiscovery({ ...options(url, directory.path), signal: killed.signal });
-    await poll(registered, { what: 'the registration', timeoutMs: 10_000, clock: systemClock });
+    const first = joinDiscovery({
+      ...discoveryOptions(url, directory.path),
+      signal: killSwitch.signal,
+    });
+    await poll(checkRegistered, {
+      what: 'the registration',
+      timeoutMs: 10_000,
+      clock: systemClock,
+    });
     const state = await readFile(join(directory.path, 'discovery.json'), 'utf8');
-    killed.abort(new Error('killed'));
+    killSwitch.abort(new Error('killed'));
     await expect(first).rejects.toThrow();
-    const again = joinDiscovery(options(url, directory.path));
-    const second = joinDiscovery(options(url, join(directory.path, 'other'), 'n2', 2));
-    const results = await Promise.all([again, second]);
+    const restarted = joinDiscovery(discoveryOptions(url, directory.path));
+    const second = joinDiscovery(discoveryOptions(url, join(directory.path, 'other'), 'n2', 2));
+    const results = await Promise.all([restarted, second]);
 
     expect(JSON.parse(state)).toMatchObject({ url, value: 'n1=http://127.0.0.1:9' });
     expect(results.map((result) => [...result.cluster.keys()])).toEqual([
@@ -277,13 +293,13 @@ describe('discovery against a real store', () => {
   it('lets a proxy read the token without registering', async () => {
     await using store = await startSingleMember();
     await using directory = await temporaryDirectory();
-    const url = await issue(store.url, 1);
-    const waiting = readDiscovery(options(url, directory.path));
+    const url = await createToken(store.url, 1);
+    const clusterPromise = readDiscovery(discoveryOptions(url, directory.path));
     const put = { method: 'PUT', path: '/v2/keys/tokens/T/1?value=n0=http://127.0.0.1:1' };
 
     await exchange(store.url, put);
 
-    expect([...(await waiting)]).toEqual([['n0', ['http://127.0.0.1:1']]]);
+    expect([...(await clusterPromise)]).toEqual([['n0', ['http://127.0.0.1:1']]]);
     expect(parsed(await get(url, '/v2/keys/tokens/T')).node?.nodes).toHaveLength(1);
   });
 });

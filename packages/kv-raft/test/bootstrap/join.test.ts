@@ -7,29 +7,29 @@ import { fakeHttp } from '../support/fake-http.js';
 import type { FakeHttp } from '../support/fake-http.js';
 
 const dialMap = (host: string): string => host;
-const ownUrl = 'http://127.0.0.1:9';
+const localUrl = 'http://127.0.0.1:9';
 
-function config(initialCluster: string, ...words: readonly string[]): ServerConfig {
-  const read = readConfig(
+function joinConfig(initialCluster: string, ...args: readonly string[]): ServerConfig {
+  const result = readConfig(
     [
       '-name',
       'new',
       '-initial-advertise-peer-urls',
-      ownUrl,
+      localUrl,
       '-initial-cluster',
       initialCluster,
       '-initial-cluster-state',
       'existing',
-      ...words,
+      ...args,
     ],
     {},
   );
-  if (read.kind === 'exit') throw new Error(read.stderr);
-  return read.config;
+  if (result.kind === 'exit') throw new Error(result.stderr);
+  return result.config;
 }
 
 /** Starts a fake peer that lists the given members. IDs are sent as JSON numbers, which may exceed 2^53. */
-function peer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
+function startFakePeer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
   const server = fakeHttp(() => ({
     headers: { 'X-Etcd-Cluster-Id': 'abc' },
     body: body(),
@@ -45,7 +45,7 @@ function peer(members: (url: string) => readonly object[]): Promise<FakeHttp> {
   });
 }
 
-const listed = (id: string, url: string, clientURLs: readonly string[] = []): object => ({
+const memberJson = (id: string, url: string, clientURLs: readonly string[] = []): object => ({
   id,
   name: '',
   peerURLs: [url],
@@ -54,28 +54,28 @@ const listed = (id: string, url: string, clientURLs: readonly string[] = []): ob
 
 describe('joining a running cluster', () => {
   it('adopts the cluster’s IDs, including those above 2^53', async () => {
-    await using old = await peer((url) => [
-      listed('18446744073709551615', url),
-      listed('9007199254740993', ownUrl),
+    await using existingPeer = await startFakePeer((url) => [
+      memberJson('18446744073709551615', url),
+      memberJson('9007199254740993', localUrl),
     ]);
 
-    const plan = await planJoin(config(`old=${old.url},new=${ownUrl}`), { dialMap });
+    const plan = await planJoin(joinConfig(`old=${existingPeer.url},new=${localUrl}`), { dialMap });
 
     expect(plan).toEqual({
       kind: 'join',
       clusterId: 'abc',
       memberId: '20000000000001',
       members: [
-        { id: 'ffffffffffffffff', name: 'old', peerUrls: [old.url] },
-        { id: '20000000000001', name: 'new', peerUrls: [ownUrl] },
+        { id: 'ffffffffffffffff', name: 'old', peerUrls: [existingPeer.url] },
+        { id: '20000000000001', name: 'new', peerUrls: [localUrl] },
       ],
     });
   });
 
   it('fails with E_JOIN when no peer responds', async () => {
-    const attempt = planJoin(config(`old=http://127.0.0.1:1,new=${ownUrl}`), { dialMap });
+    const joinPromise = planJoin(joinConfig(`old=http://127.0.0.1:1,new=${localUrl}`), { dialMap });
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_JOIN',
       message: expect.stringContaining('could not retrieve cluster information') as string,
     });
@@ -85,7 +85,7 @@ describe('joining a running cluster', () => {
     [
       'the member counts differ',
       1,
-      ownUrl,
+      localUrl,
       /member count is unequal: .* has 1 members, .* lists 2/,
     ],
     [
@@ -94,35 +94,41 @@ describe('joining a running cluster', () => {
       'http://127.0.0.1:8',
       /unmatched member while checking PeerURLs/,
     ],
-  ])('fails with E_JOIN when %s', async (_when, count, second, message) => {
-    await using old = await peer((url) => [listed('1', url), listed('2', second)].slice(0, count));
+  ])('fails with E_JOIN when %s', async (_scenario, count, secondUrl, message) => {
+    await using existingPeer = await startFakePeer((url) =>
+      [memberJson('1', url), memberJson('2', secondUrl)].slice(0, count),
+    );
 
-    const attempt = planJoin(config(`old=${old.url},new=${ownUrl}`), { dialMap });
+    const joinPromise = planJoin(joinConfig(`old=${existingPeer.url},new=${localUrl}`), {
+      dialMap,
+    });
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_JOIN',
       message: expect.stringMatching(message) as string,
     });
   });
 
   it('fails with E_BOOTSTRAPPED_BEFORE for a member that has run before', async () => {
-    await using old = await peer((url) => [
-      listed('1', url),
-      listed('2', ownUrl, ['http://127.0.0.1:7']),
+    await using existingPeer = await startFakePeer((url) => [
+      memberJson('1', url),
+      memberJson('2', localUrl, ['http://127.0.0.1:7']),
     ]);
 
-    const attempt = planJoin(config(`old=${old.url},new=${ownUrl}`), { dialMap });
+    const joinPromise = planJoin(joinConfig(`old=${existingPeer.url},new=${localUrl}`), {
+      dialMap,
+    });
 
-    await expect(attempt).rejects.toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
+    await expect(joinPromise).rejects.toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
   });
 
   it('fails with E_BOOTSTRAP_FLAGS when combined with discovery', async () => {
-    const read = readConfig(['-discovery=http://d/T', '-initial-cluster-state=existing'], {});
-    if (read.kind === 'exit') throw new Error(read.stderr);
+    const result = readConfig(['-discovery=http://d/T', '-initial-cluster-state=existing'], {});
+    if (result.kind === 'exit') throw new Error(result.stderr);
 
-    const attempt = planJoin(read.config, { dialMap });
+    const joinPromise = planJoin(result.config, { dialMap });
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(joinPromise).rejects.toMatchObject({
       code: 'E_BOOTSTRAP_FLAGS',
       message: 'discovery URL should not be set when joining existing initial cluster',
     });
@@ -131,48 +137,52 @@ describe('joining a running cluster', () => {
 
 describe('bootstrapping a member whose ID its peers already know', () => {
   it('fails with E_BOOTSTRAPPED_BEFORE if the member has published its attributes', async () => {
-    let ownId = '';
-    await using old = await peer((url) => [
-      listed('1', url),
-      listed(BigInt(`0x${ownId}`).toString(), ownUrl, ['http://127.0.0.1:7']),
+    let localId = '';
+    await using existingPeer = await startFakePeer((url) => [
+      memberJson('1', url),
+      memberJson(BigInt(`0x${localId}`).toString(), localUrl, ['http://127.0.0.1:7']),
     ]);
     const cluster = new Map([
-      ['old', [old.url]],
-      ['new', [ownUrl]],
+      ['old', [existingPeer.url]],
+      ['new', [localUrl]],
     ]);
-    const plan = planNewCluster({ name: 'new', initialAdvertisePeerUrls: [ownUrl] }, cluster, 't');
-    ownId = plan.memberId;
+    const plan = planNewCluster(
+      { name: 'new', initialAdvertisePeerUrls: [localUrl] },
+      cluster,
+      't',
+    );
+    localId = plan.memberId;
 
     await expect(refuseIfBootstrapped(plan, { dialMap })).rejects.toMatchObject({
       code: 'E_BOOTSTRAPPED_BEFORE',
-      message: expect.stringContaining(`etcdctl member remove ${ownId}`) as string,
+      message: expect.stringContaining(`etcdctl member remove ${localId}`) as string,
     });
   });
 
   it('succeeds if the member never published its attributes, or if no peer responds', async () => {
-    let ownId = '';
-    await using old = await peer((url) => [
-      listed('1', url),
-      listed(BigInt(`0x${ownId}`).toString(), ownUrl),
+    let localId = '';
+    await using existingPeer = await startFakePeer((url) => [
+      memberJson('1', url),
+      memberJson(BigInt(`0x${localId}`).toString(), localUrl),
     ]);
-    const self = { name: 'new', initialAdvertisePeerUrls: [ownUrl] };
-    const asked = planNewCluster(
+    const self = { name: 'new', initialAdvertisePeerUrls: [localUrl] };
+    const plan = planNewCluster(
       self,
       new Map([
-        ['old', [old.url]],
-        ['new', [ownUrl]],
+        ['old', [existingPeer.url]],
+        ['new', [localUrl]],
       ]),
       't',
     );
-    ownId = asked.memberId;
-    const deaf = new Map([
+    localId = plan.memberId;
+    const unreachableCluster = new Map([
       ['old', ['http://127.0.0.1:1']],
-      ['new', [ownUrl]],
+      ['new', [localUrl]],
     ]);
 
-    await refuseIfBootstrapped(asked, { dialMap });
-    await refuseIfBootstrapped(planNewCluster(self, deaf, 't'), { dialMap });
+    await refuseIfBootstrapped(plan, { dialMap });
+    await refuseIfBootstrapped(planNewCluster(self, unreachableCluster, 't'), { dialMap });
 
-    expect(old.asked).toEqual(['GET /members']);
+    expect(existingPeer.asked).toEqual(['GET /members']);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { planNewCluster } from '../../src/bootstrap/plan.js';
 
-const own = { name: 'a', initialAdvertisePeerUrls: ['http://127.0.0.1:23480'] };
-const three = new Map([
+const localConfig = { name: 'a', initialAdvertisePeerUrls: ['http://127.0.0.1:23480'] };
+const threeMembers = new Map([
   ['a', ['http://127.0.0.1:23480']],
   ['b', ['http://127.0.0.1:23580']],
   ['c', ['http://127.0.0.1:23680']],
@@ -10,7 +10,7 @@ const three = new Map([
 
 describe('planNewCluster', () => {
   it('computes the same IDs as etcd and sorts members by numeric ID', () => {
-    const plan = planNewCluster(own, three, 'tok1');
+    const plan = planNewCluster(localConfig, threeMembers, 'tok1');
 
     expect(plan).toEqual({
       kind: 'new',
@@ -27,25 +27,25 @@ describe('planNewCluster', () => {
   it.each([
     [
       'the local name is missing',
-      { ...own, name: 'x' },
-      three,
+      { ...localConfig, name: 'x' },
+      threeMembers,
       'couldn\'t find local name "x" in the initial cluster configuration',
     ],
     [
       'the local peer URLs differ',
-      { ...own, initialAdvertisePeerUrls: ['http://127.0.0.1:1'] },
-      three,
+      { ...localConfig, initialAdvertisePeerUrls: ['http://127.0.0.1:1'] },
+      threeMembers,
       '--initial-cluster must include a=http://127.0.0.1:1 given --initial-advertise-peer-urls=http://127.0.0.1:1. Forgot to set --initial-cluster or --initial-advertise-peer-urls? If you want to use discovery service, please set --discovery flag',
     ],
     [
       'two members share a URL',
-      own,
-      new Map([...three, ['d', ['http://127.0.0.1:23480']]]),
+      localConfig,
+      new Map([...threeMembers, ['d', ['http://127.0.0.1:23480']]]),
       'initial cluster a=http://127.0.0.1:23480,b=http://127.0.0.1:23580,c=http://127.0.0.1:23680,d=http://127.0.0.1:23480 has duplicate url',
     ],
-  ])('fails with E_BOOTSTRAP_FLAGS when %s', (_when, config, cluster, message) => {
-    const attempt = (): unknown => planNewCluster(config, cluster, 'tok1');
+  ])('fails with E_BOOTSTRAP_FLAGS when %s', (_scenario, config, cluster, message) => {
+    const planCluster = (): unknown => planNewCluster(config, cluster, 'tok1');
 
-    expect(attempt).toThrow(expect.objectContaining({ code: 'E_BOOTSTRAP_FLAGS', message }));
+    expect(planCluster).toThrow(expect.objectContaining({ code: 'E_BOOTSTRAP_FLAGS', message }));
   });
 });

@@ -16,31 +16,38 @@ const addresses: Readonly<Record<string, string>> = {
   'v6.example.com': 'fd00::1',
 };
 
-function names(records: Readonly<Record<string, readonly SrvRecord[]>>): Names {
+function fakeResolver(records: Readonly<Record<string, readonly SrvRecord[]>>): Names {
   return {
     srv: (name) => {
-      const found = records[name];
-      if (found === undefined) return Promise.reject(new Error(`querySrv ENOTFOUND ${name}`));
-      return Promise.resolve(found);
+      const srvRecords = records[name];
+      if (srvRecords === undefined) return Promise.reject(new Error(`querySrv ENOTFOUND ${name}`));
+      return Promise.resolve(srvRecords);
     },
     address: (host) => {
-      const found = /^[\d.]+$|:/.test(host) ? host : addresses[host];
-      if (found === undefined) return Promise.reject(new Error(`getaddrinfo ENOTFOUND ${host}`));
-      return Promise.resolve(found);
+      const address = /^[\d.]+$|:/.test(host) ? host : addresses[host];
+      if (address === undefined) return Promise.reject(new Error(`getaddrinfo ENOTFOUND ${host}`));
+      return Promise.resolve(address);
     },
   };
 }
 
 const target = (name: string, port = 2380): SrvRecord => ({ name, port });
 
-function resolve(
+function resolveCluster(
   records: Readonly<Record<string, readonly SrvRecord[]>>,
   peerUrls: readonly string[],
   log = new RecordingLog(),
   suffix?: string,
 ): Promise<Map<string, string[]>> {
   const domain = 'example.com';
-  return srvCluster({ domain, suffix, name: 'me', peerUrls, names: names(records), logger: log });
+  return srvCluster({
+    domain,
+    suffix,
+    name: 'me',
+    peerUrls,
+    names: fakeResolver(records),
+    logger: log,
+  });
 }
 
 describe('srvCluster', () => {
@@ -50,7 +57,7 @@ describe('srvCluster', () => {
       '_etcd-server-east._tcp.example.com': [target('n2.example.com.')],
     };
 
-    const cluster = await resolve(records, ['http://10.0.0.2:2380'], undefined, 'east');
+    const cluster = await resolveCluster(records, ['http://10.0.0.2:2380'], undefined, 'east');
 
     expect([...cluster]).toEqual([['me', ['http://n2.example.com:2380']]]);
   });
@@ -64,7 +71,7 @@ describe('srvCluster', () => {
       ],
     };
 
-    const cluster = await resolve(records, ['http://10.0.0.2:2380']);
+    const cluster = await resolveCluster(records, ['http://10.0.0.2:2380']);
 
     expect([...cluster]).toEqual([
       ['0', ['http://n1.example.com:2380']],
@@ -79,7 +86,7 @@ describe('srvCluster', () => {
       '_etcd-server._tcp.example.com': [target('n2.example.com')],
     };
 
-    const cluster = await resolve(records, ['https://[fd00::1]:7']);
+    const cluster = await resolveCluster(records, ['https://[fd00::1]:7']);
 
     expect([...cluster]).toEqual([
       ['0', ['https://n1.example.com:2380']],
@@ -94,7 +101,7 @@ describe('srvCluster', () => {
       '_etcd-server._tcp.example.com': [target('ghost.example.com.'), target('n1.example.com.')],
     };
 
-    const cluster = await resolve(records, ['http://n1.example.com:2380'], log);
+    const cluster = await resolveCluster(records, ['http://n1.example.com:2380'], log);
 
     expect([...cluster.keys()]).toEqual(['me']);
     expect(log.lines).toContainEqual({
@@ -108,7 +115,7 @@ describe('srvCluster', () => {
     const log = new RecordingLog();
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
-    await resolve(records, ['https://10.0.0.1:2380'], log);
+    await resolveCluster(records, ['https://10.0.0.1:2380'], log);
 
     expect(log.lines.map(({ level, message }) => `${level} ${message}`)).toContain(
       'error bootstrap at http://n1.example.com:2380 from DNS for etcd-server has scheme mismatch ' +
@@ -117,9 +124,9 @@ describe('srvCluster', () => {
   });
 
   it('fails with E_DISCOVERY, naming both services, if neither has records', async () => {
-    const attempt = resolve({}, ['http://10.0.0.1:2380']);
+    const promise = resolveCluster({}, ['http://10.0.0.1:2380']);
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(promise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
         'error setting up initial cluster: error querying DNS SRV records for ' +
@@ -133,9 +140,9 @@ describe('srvCluster', () => {
   it('fails with E_DISCOVERY if the local host name does not resolve', async () => {
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
-    const attempt = resolve(records, ['http://nobody.example.com:2380']);
+    const promise = resolveCluster(records, ['http://nobody.example.com:2380']);
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(promise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message: expect.stringContaining("couldn't resolve host nobody.example.com:2380") as string,
     });
@@ -158,8 +165,8 @@ describe('sameAddresses', () => {
     // On another machine, localhost is a different host.
     [['http://localhost:1'], ['http://127.0.0.1:1'], false],
     [['http://localhost:1'], ['http://localhost:1'], true],
-  ])('compares %j with %j as %s', async (a, b, wanted) => {
-    expect(await sameAddresses(a, b, names({}))).toBe(wanted);
+  ])('compares %j with %j as %s', async (a, b, expected) => {
+    expect(await sameAddresses(a, b, fakeResolver({}))).toBe(expected);
   });
 });
 
@@ -176,11 +183,11 @@ describe('-discovery-srv', () => {
       },
       a: { 'a.herd.test': '127.0.0.1', 'b.herd.test': '127.0.0.1' },
     });
-    const more = {
+    const overrides = {
       names: systemNames([dns.server]),
       dialMap: (host: string): string => (host.endsWith('.herd.test') ? '127.0.0.1' : host),
     };
-    const words = (name: string, i: number): string[] => {
+    const memberArgs = (name: string, i: number): string[] => {
       const [peer, client] = [ports[i]!, ports[2 + i]!].map((port) => `http://127.0.0.1:${port}`);
       return [
         '-name',
@@ -201,26 +208,26 @@ describe('-discovery-srv', () => {
     };
 
     const members = await Promise.all([
-      start(words('x', 0), undefined, more),
-      start(words('y', 1), undefined, more),
+      start(memberArgs('x', 0), undefined, overrides),
+      start(memberArgs('y', 1), undefined, overrides),
     ]);
-    const written = await form(members[0].clientUrls[0]!, 'PUT', '/v2/keys/k', 'value=1');
+    const putResponse = await form(members[0].clientUrls[0]!, 'PUT', '/v2/keys/k', 'value=1');
     for (const member of members) await member.stop({ graceMs: 0 });
 
     expect(members[0].clusterId).toBe(members[1].clusterId);
-    expect(written.status).toBe(201);
+    expect(putResponse.status).toBe(201);
   });
 
   it('fails with E_DISCOVERY if no record resolves to the member', async () => {
     await using directory = await temporaryDirectory();
-    const words = ['-name', 'a', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
-    const ports = [
+    const args = ['-name', 'a', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
+    const listenArgs = [
       '-listen-client-urls',
       'http://127.0.0.1:0',
       '-listen-peer-urls',
       'http://127.0.0.1:0',
     ];
-    const urls = [
+    const advertiseArgs = [
       '-advertise-client-urls',
       'http://a:1',
       '-initial-advertise-peer-urls',
@@ -228,9 +235,11 @@ describe('-discovery-srv', () => {
     ];
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
 
-    const attempt = start([...words, ...ports, ...urls], undefined, { names: names(records) });
+    const promise = start([...args, ...listenArgs, ...advertiseArgs], undefined, {
+      names: fakeResolver(records),
+    });
 
-    await expect(attempt).rejects.toMatchObject({
+    await expect(promise).rejects.toMatchObject({
       code: 'E_DISCOVERY',
       message:
         'error setting up initial cluster: cannot find local etcd member "a" in SRV records: ' +
@@ -240,12 +249,14 @@ describe('-discovery-srv', () => {
 
   it('gives a proxy the peer URLs even if it has no record itself', async () => {
     await using directory = await temporaryDirectory();
-    const words = ['-proxy', 'on', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
-    const urls = ['-initial-advertise-peer-urls', 'http://10.9.9.9:1'];
+    const args = ['-proxy', 'on', '-data-dir', directory.path, '-discovery-srv', 'example.com'];
+    const advertiseArgs = ['-initial-advertise-peer-urls', 'http://10.9.9.9:1'];
     const records = { '_etcd-server._tcp.example.com': [target('n1.example.com')] };
     const log = new RecordingLog();
 
-    const options = startOptions([...words, ...urls], log, { names: names(records) });
+    const options = startOptions([...args, ...advertiseArgs], log, {
+      names: fakeResolver(records),
+    });
 
     expect(await startMember(options)).toEqual({
       kind: 'proxy',
@@ -256,7 +267,7 @@ describe('-discovery-srv', () => {
 
 it('accepts host names in -initial-cluster that resolve to the advertised addresses', async () => {
   await using directory = await temporaryDirectory();
-  const words = [
+  const args = [
     '-name',
     'a',
     '-data-dir',
@@ -272,7 +283,7 @@ it('accepts host names in -initial-cluster that resolve to the advertised addres
     '-initial-advertise-peer-urls',
     'http://10.0.0.1:1',
   ];
-  const options = startOptions(words, new RecordingLog(), { names: names({}) });
+  const options = startOptions(args, new RecordingLog(), { names: fakeResolver({}) });
 
   const started = await startMember(options);
   if (started.kind === 'member') await started.stop({ graceMs: 0 });

@@ -5,7 +5,7 @@ import { parseConfigText, readConfigFile } from '../../src/config/config-file.js
 import { etcd } from '../../src/config/flags.js';
 
 const load = (text: string) => readConfigFile(etcd, 'c.yml', parseConfigText(text));
-const valueOf = (text: string, flag: string) => load(text).values.get(flag)?.value;
+const loadFlagValue = (text: string, flag: string) => load(text).values.get(flag)?.value;
 
 describe('configuration file', () => {
   it.each([
@@ -21,7 +21,7 @@ describe('configuration file', () => {
     ['auto-compaction-retention: "1000"', 'auto-compaction-retention', '1000'],
     ['feature-gates: InitialCorruptCheck=true', 'feature-gates', 'InitialCorruptCheck=true'],
   ])('accepts %j', (text, flag, value) => {
-    expect(valueOf(text, flag)).toBe(value);
+    expect(loadFlagValue(text, flag)).toBe(value);
   });
 
   it.each([
@@ -31,8 +31,8 @@ describe('configuration file', () => {
     ['snapshot-count: "5000"', 'snapshot-count must be an integer, without quotes'],
     ['grpc-keepalive-interval: 10s', 'must be a number of nanoseconds'],
     ['enable-pprof: "yes"', 'enable-pprof must be true or false'],
-  ])('rejects %j', (text, why) => {
-    expect(() => load(text)).toThrow(why);
+  ])('rejects %j', (text, message) => {
+    expect(() => load(text)).toThrow(message);
   });
 
   it.each(['', '\n', '# name: one\n', '---\n', '---\n# name: one\n...\n'])(
@@ -45,8 +45,8 @@ describe('configuration file', () => {
   it.each([
     ['mixed CR and LF line endings', 'max-wals: 1\rname: one\n'],
     ['a second document, which is ignored', 'name: one\n---\nname: two\n'],
-  ])('allows %s', (_what, text) => {
-    expect(valueOf(text, 'name')).toBe('one');
+  ])('allows %s', (_scenario, text) => {
+    expect(loadFlagValue(text, 'name')).toBe('one');
   });
 
   it('rejects invalid YAML and reports the position', () => {
@@ -59,7 +59,7 @@ describe('configuration file', () => {
     );
 
     expect(warnings).toHaveLength(101);
-    expect(warnings.filter((one) => one.includes('Did you mean'))).toHaveLength(100);
+    expect(warnings.filter((warning) => warning.includes('Did you mean'))).toHaveLength(100);
   });
 
   it('ignores certificates outside their section, so an https URL is rejected', () => {

@@ -7,22 +7,22 @@ import { noLimits } from '../../src/config/limits.js';
 
 type Environment = Readonly<Record<string, string>>;
 
-function config(words: readonly string[], environment: Environment = {}): ServerConfig {
-  const read = readConfig(words, environment);
-  if (read.kind === 'exit') throw new Error(`exit ${read.code}: ${read.stderr}`);
-  return read.config;
+function parseConfig(args: readonly string[], environment: Environment = {}): ServerConfig {
+  const result = readConfig(args, environment);
+  if (result.kind === 'exit') throw new Error(`exit ${result.code}: ${result.stderr}`);
+  return result.config;
 }
 
-function refusal(words: readonly string[], environment: Environment = {}): [number, string] {
-  const read = readConfig(words, environment);
-  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
-  return [read.code, read.stderr.split('\n')[0] ?? ''];
+function parseError(args: readonly string[], environment: Environment = {}): [number, string] {
+  const result = readConfig(args, environment);
+  if (result.kind === 'config') throw new Error('expected the configuration to be rejected');
+  return [result.code, result.stderr.split('\n')[0] ?? ''];
 }
 
-const variable = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+const toVariableName = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /** Each row has a flag, a non-default value, and the resulting configuration. */
-const honoured: readonly (readonly [string, string, Partial<ServerConfig>])[] = [
+const supportedFlags: readonly (readonly [string, string, Partial<ServerConfig>])[] = [
   ['name', 'n1', { name: 'n1' }],
   ['data-dir', '/d', { dataDir: '/d' }],
   ['wal-dir', '/w', { walDir: '/w' }],
@@ -66,61 +66,61 @@ const honoured: readonly (readonly [string, string, Partial<ServerConfig>])[] = 
   ['removed-exit-code', '3', { removedExitCode: 3 }],
 ];
 
-const refused: readonly (readonly [string, string])[] = [
+const unsupportedFlags: readonly (readonly [string, string])[] = [
   ['experimental-v3demo', 'true'],
   ['experimental-gRPC-addr', '127.0.0.1:1'],
   ['experimental-auto-compaction-retention', '1'],
 ];
 
 describe('supported flags', () => {
-  it.each(honoured)(
+  it.each(supportedFlags)(
     'applies -%s=%s from the command line and from the environment',
-    (name, value, wanted) => {
-      const none = config([]);
+    (name, value, expected) => {
+      const defaults = parseConfig([]);
 
-      const byFlag = config([`-${name}=${value}`]);
-      const byVariable = config([], { [variable(name)]: value });
+      const fromFlag = parseConfig([`-${name}=${value}`]);
+      const fromVariable = parseConfig([], { [toVariableName(name)]: value });
 
-      const [field = ''] = Object.keys(wanted);
-      expect(byFlag).toMatchObject(wanted);
-      expect(byVariable).toMatchObject(wanted);
-      expect(none[field as keyof ServerConfig]).not.toEqual(Object.values(wanted)[0]);
+      const [field = ''] = Object.keys(expected);
+      expect(fromFlag).toMatchObject(expected);
+      expect(fromVariable).toMatchObject(expected);
+      expect(defaults[field as keyof ServerConfig]).not.toEqual(Object.values(expected)[0]);
     },
   );
 
   it('applies -listen-client-urls when -advertise-client-urls is also set', () => {
-    const read = config([], {
+    const result = parseConfig([], {
       ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379',
       ETCD_ADVERTISE_CLIENT_URLS: 'http://10.0.0.1:2379',
     });
 
-    expect(read.listenClientUrls).toEqual(['http://0.0.0.0:2379']);
+    expect(result.listenClientUrls).toEqual(['http://0.0.0.0:2379']);
   });
 });
 
 describe('v3 demo flags', () => {
-  it.each(refused)('rejects -%s=%s with a reason and a remedy', (name, value) => {
-    const [lineCode, line] = refusal([`--${name}=${value}`]);
-    const [variableCode, byVariable] = refusal([], { [variable(name)]: value });
+  it.each(unsupportedFlags)('rejects -%s=%s with a reason and a remedy', (name, value) => {
+    const [flagCode, flagMessage] = parseError([`--${name}=${value}`]);
+    const [variableCode, fromVariable] = parseError([], { [toVariableName(name)]: value });
 
-    expect([lineCode, variableCode]).toEqual([1, 1]);
-    expect(line).toContain(' is not supported: use --enable-v3. ');
-    expect(line).toContain(`Remove -${name}, and unset ${variable(name)}`);
-    expect(byVariable).toBe(line);
+    expect([flagCode, variableCode]).toEqual([1, 1]);
+    expect(flagMessage).toContain(' is not supported: use --enable-v3. ');
+    expect(flagMessage).toContain(`Remove -${name}, and unset ${toVariableName(name)}`);
+    expect(fromVariable).toBe(flagMessage);
   });
 
-  it.each(refused)('accepts -%s at its default value', (name, value) => {
+  it.each(unsupportedFlags)('accepts -%s at its default value', (name, value) => {
     const fallback = { 'experimental-gRPC-addr': '127.0.0.1:2378' }[name];
     const isNumber = name === 'experimental-auto-compaction-retention';
-    const word = fallback ?? (value === 'true' ? 'false' : isNumber ? '0' : '');
+    const defaultValue = fallback ?? (value === 'true' ? 'false' : isNumber ? '0' : '');
 
-    expect(config([`-${name}=${word}`]).name).toBe('default');
+    expect(parseConfig([`-${name}=${defaultValue}`]).name).toBe('default');
   });
 });
 
 describe('command line', () => {
   it('accepts one or two dashes, an optional "=", and booleans without a value', () => {
-    const read = config([
+    const result = parseConfig([
       '-name',
       'a',
       '--heartbeat-interval=20',
@@ -129,35 +129,44 @@ describe('command line', () => {
       '0x7d0',
     ]);
 
-    expect(read).toMatchObject({ name: 'a', heartbeatMs: 20, logLevel: 'debug', electionMs: 2000 });
+    expect(result).toMatchObject({
+      name: 'a',
+      heartbeatMs: 20,
+      logLevel: 'debug',
+      electionMs: 2000,
+    });
   });
 
   it('overrides an environment variable, and warns that it is unused', () => {
-    const read = config(['-name', 'line'], { ETCD_NAME: 'variable' });
+    const result = parseConfig(['-name', 'line'], { ETCD_NAME: 'variable' });
 
-    expect(read.name).toBe('line');
-    expect(read.warnings).toContain(
+    expect(result.name).toBe('line');
+    expect(result.warnings).toContain(
       'recognized environment variable ETCD_NAME, but unused: shadowed by corresponding flag',
     );
   });
 
   it('reports the variables that it uses, but hides secret values', () => {
-    const read = config([], { ETCD_NAME: 'n1', ETCD_DISCOVERY: 'http://d/TOKEN' });
+    const result = parseConfig([], { ETCD_NAME: 'n1', ETCD_DISCOVERY: 'http://d/TOKEN' });
 
-    expect(read.notices).toEqual([
+    expect(result.notices).toEqual([
       'recognized and used environment variable ETCD_DISCOVERY=(not shown)',
       'recognized and used environment variable ETCD_NAME=n1',
     ]);
   });
 
   it('ignores an empty variable and warns about an unknown one', () => {
-    const read = config([], { ETCD_NAME: '', ETCD_DATADIR: '/d', ETCD_UNSUPPORTED_ARCH: 'arm' });
+    const result = parseConfig([], {
+      ETCD_NAME: '',
+      ETCD_DATADIR: '/d',
+      ETCD_UNSUPPORTED_ARCH: 'arm',
+    });
 
-    expect(read.name).toBe('default');
-    expect(read.warnings).toContain(
+    expect(result.name).toBe('default');
+    expect(result.warnings).toContain(
       'unrecognized environment variable ETCD_DATADIR=/d; did you mean ETCD_DATA_DIR?',
     );
-    expect(read.warnings.join()).not.toContain('ARCH');
+    expect(result.warnings.join()).not.toContain('ARCH');
   });
 
   it.each([
@@ -165,11 +174,11 @@ describe('command line', () => {
     [['--help'], 0],
     [['--version'], 0],
     [['-version=T'], 0],
-  ])('prints help or the version and exits with 0 for %j', (words, code) => {
-    const read = readConfig(words, {});
+  ])('prints help or the version and exits with 0 for %j', (args, code) => {
+    const result = readConfig(args, {});
 
-    expect(read).toMatchObject({ kind: 'exit', code, stderr: '' });
-    expect(read.kind === 'exit' ? read.stdout : '').toMatch(
+    expect(result).toMatchObject({ kind: 'exit', code, stderr: '' });
+    expect(result.kind === 'exit' ? result.stdout : '').toMatch(
       /^usage: etcd2|^etcd Version: 2\.3\.8\n/,
     );
   });
@@ -211,11 +220,11 @@ describe('command line', () => {
       'invalid value "10.0.0.1:x" for flag -bind-addr: strconv.ParseInt: parsing "x": ' +
         'invalid syntax (expected ip:port)',
     ],
-  ])('exits with 2 and prints the usage for %j', (words, message) => {
-    const read = readConfig(words, {});
+  ])('exits with 2 and prints the usage for %j', (args, message) => {
+    const result = readConfig(args, {});
 
-    expect(refusal(words)).toEqual([2, message]);
-    expect(read.kind === 'exit' ? read.stderr : '').toMatch(/\n +etcd2 -h \| --help\n/);
+    expect(parseError(args)).toEqual([2, message]);
+    expect(result.kind === 'exit' ? result.stderr : '').toMatch(/\n +etcd2 -h \| --help\n/);
   });
 
   it.each([
@@ -268,12 +277,12 @@ describe('command line', () => {
       "error verifying flags, -removed-exit-code[256] must be between 0 and 255. See 'etcd --help'.",
     ],
     [['-initial-cluster=a='], 'error setting up initial cluster: Empty URL given for "a"'],
-  ])('exits with 1 for the invalid settings %j', (words, message) => {
-    expect(refusal(words)).toEqual([1, message]);
+  ])('exits with 1 for the invalid settings %j', (args, message) => {
+    expect(parseError(args)).toEqual([1, message]);
   });
 
   it('exits with 1 and names the variable that has an invalid value', () => {
-    expect(refusal([], { ETCD_HEARTBEAT_INTERVAL: 'abc' })).toEqual([
+    expect(parseError([], { ETCD_HEARTBEAT_INTERVAL: 'abc' })).toEqual([
       1,
       'invalid value "abc" for ETCD_HEARTBEAT_INTERVAL: strconv.ParseUint: parsing "abc": invalid syntax',
     ]);
@@ -282,27 +291,34 @@ describe('command line', () => {
 
 describe('etcd 0.4 flags', () => {
   it('maps them to their successors, and listens on the advertised ports', () => {
-    const words = ['-addr', '10.0.0.1:4001', '-peer-addr', '10.0.0.1:7001'];
+    const args = ['-addr', '10.0.0.1:4001', '-peer-addr', '10.0.0.1:7001'];
 
-    const read = config(words);
+    const result = parseConfig(args);
 
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       advertiseClientUrls: ['http://10.0.0.1:4001'],
       listenClientUrls: ['http://[::]:4001'],
       initialAdvertisePeerUrls: ['http://10.0.0.1:7001'],
       listenPeerUrls: ['http://[::]:7001'],
     });
-    expect(config([...words, '-bind-addr', '0.0.0.0:1'])).toMatchObject({
+    expect(parseConfig([...args, '-bind-addr', '0.0.0.0:1'])).toMatchObject({
       listenClientUrls: ['http://0.0.0.0:1'],
     });
   });
 
   it('uses https when certificates are configured', () => {
-    const peers = ['-peer-addr', '10.0.0.1:7001', '-peer-cert-file', '/c', '-peer-key-file', '/k'];
+    const peerArgs = [
+      '-peer-addr',
+      '10.0.0.1:7001',
+      '-peer-cert-file',
+      '/c',
+      '-peer-key-file',
+      '/k',
+    ];
 
-    const read = config(['-addr', '10.0.0.1:4001', ...peers]);
+    const result = parseConfig(['-addr', '10.0.0.1:4001', ...peerArgs]);
 
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       advertiseClientUrls: ['http://10.0.0.1:4001'],
       initialAdvertisePeerUrls: ['https://10.0.0.1:7001'],
       listenPeerUrls: ['https://[::]:7001'],
@@ -310,19 +326,19 @@ describe('etcd 0.4 flags', () => {
   });
 
   it('reads them from environment variables too', () => {
-    const read = config([], { ETCD_ADDR: '10.0.0.1:4001' });
+    const result = parseConfig([], { ETCD_ADDR: '10.0.0.1:4001' });
 
-    expect(read.advertiseClientUrls).toEqual(['http://10.0.0.1:4001']);
-    expect(refusal([], { ETCD_PEERS: 'a:1' })).toEqual([
+    expect(result.advertiseClientUrls).toEqual(['http://10.0.0.1:4001']);
+    expect(parseError([], { ETCD_PEERS: 'a:1' })).toEqual([
       1,
       'the variable ETCD_PEERS is no longer supported. Unset it',
     ]);
   });
 
   it('ignores obsolete flags with a warning, like etcd', () => {
-    const read = config(['-snapshot', '-max-retry-attempts', '3'], { ETCD_VV: 'true' });
+    const result = parseConfig(['-snapshot', '-max-retry-attempts', '3'], { ETCD_VV: 'true' });
 
-    expect(read.warnings).toEqual([
+    expect(result.warnings).toEqual([
       'flag "-snapshot" is no longer supported - ignoring.',
       'flag "-max-retry-attempts" is no longer supported - ignoring.',
       'the variable ETCD_VV is no longer supported - ignoring.',
@@ -333,15 +349,15 @@ describe('etcd 0.4 flags', () => {
 
 describe('defaults', () => {
   it('matches etcd 2.3.8, with the member’s name in the initial cluster', () => {
-    const read = config(['-name', 'n1']);
+    const result = parseConfig(['-name', 'n1']);
 
-    const both = ['http://localhost:2380', 'http://localhost:7001'];
-    expect(read).toMatchObject({
+    const defaultPeerUrls = ['http://localhost:2380', 'http://localhost:7001'];
+    expect(result).toMatchObject({
       dataDir: 'n1.etcd',
       snapshotCount: 10_000,
       heartbeatMs: 100,
       electionMs: 1_000,
-      listenPeerUrls: both,
+      listenPeerUrls: defaultPeerUrls,
       listenClientUrls: ['http://localhost:2379', 'http://localhost:4001'],
       maxSnapshots: 5,
       maxWals: 5,
@@ -350,13 +366,13 @@ describe('defaults', () => {
       strictReconfigCheck: false,
       proxy: 'off',
     });
-    expect([...read.initialCluster]).toEqual([['n1', both]]);
+    expect([...result.initialCluster]).toEqual([['n1', defaultPeerUrls]]);
   });
 
   it('does not require advertised client URLs with discovery and the proxy fallback', () => {
-    const words = ['-discovery=http://d/T', '-listen-client-urls=http://a:1'];
+    const args = ['-discovery=http://d/T', '-listen-client-urls=http://a:1'];
 
-    expect(config(words).advertiseClientUrlsGiven).toBe(false);
-    expect(refusal([...words, '-discovery-fallback=exit'])[0]).toBe(1);
+    expect(parseConfig(args).advertiseClientUrlsGiven).toBe(false);
+    expect(parseError([...args, '-discovery-fallback=exit'])[0]).toBe(1);
   });
 });

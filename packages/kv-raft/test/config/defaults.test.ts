@@ -5,7 +5,7 @@ import type { ServerConfig } from '../../src/config/config.js';
 import { etcd, etcd2 } from '../../src/config/flags.js';
 
 /** The flags that a cluster always passes to its members. */
-const member = [
+const memberArgs = [
   '--name=a',
   '--listen-client-urls=http://127.0.0.1:2379',
   '--advertise-client-urls=http://127.0.0.1:2379',
@@ -14,15 +14,15 @@ const member = [
   '--initial-cluster=a=http://127.0.0.1:2380',
 ];
 
-function configOf(program: typeof etcd, ...words: readonly string[]): ServerConfig {
-  const result = readConfig([...member, ...words], {}, program);
+function parseConfig(program: typeof etcd, ...args: readonly string[]): ServerConfig {
+  const result = readConfig([...memberArgs, ...args], {}, program);
   if (result.kind !== 'config') throw new Error(result.stderr);
   return result.config;
 }
 
 it('configures etcd2 --defaults=3.6 like etcd, except for v2, CORS and systemd readiness', () => {
-  expect(configOf(etcd2, '--enable-v3', '--defaults=3.6')).toEqual({
-    ...configOf(etcd),
+  expect(parseConfig(etcd2, '--enable-v3', '--defaults=3.6')).toEqual({
+    ...parseConfig(etcd),
     enableV2: true,
     corsOrigins: [],
     startsAlone: true,
@@ -32,11 +32,11 @@ it('configures etcd2 --defaults=3.6 like etcd, except for v2, CORS and systemd r
 it('keeps the 2.3 defaults for etcd2 without --defaults, and lets a flag override either set', () => {
   const lenient = { strictReconfigCheck: false, servesAlone: true };
 
-  expect(configOf(etcd2)).toMatchObject(lenient);
-  expect(configOf(etcd2, '--enable-v3')).toMatchObject(lenient);
-  expect(configOf(etcd2, '--defaults=3.6', '--strict-reconfig-check=false')).toMatchObject({
+  expect(parseConfig(etcd2)).toMatchObject(lenient);
+  expect(parseConfig(etcd2, '--enable-v3')).toMatchObject(lenient);
+  expect(parseConfig(etcd2, '--defaults=3.6', '--strict-reconfig-check=false')).toMatchObject({
     strictReconfigCheck: false,
     servesAlone: false,
   });
-  expect(() => configOf(etcd2, '--defaults=3.5')).toThrow('Choose one of 2.3, 3.6');
+  expect(() => parseConfig(etcd2, '--defaults=3.5')).toThrow('Choose one of 2.3, 3.6');
 });

@@ -10,21 +10,21 @@ import { etcd } from '../../src/config/flags.js';
 import type { V3Settings } from '../../src/config/v3-settings.js';
 import { cleanEnvironment, etcdFound } from '../support/programs.js';
 
-function config(words: readonly string[], file?: object): ServerConfig {
-  const content = file && readConfigFile(etcd, 'etcd.yml', file);
-  const read = readConfig(words, {}, etcd, content);
-  if (read.kind === 'exit') throw new Error(`exit ${read.code}: ${read.stderr}`);
-  return read.config;
+function parseConfig(args: readonly string[], file?: object): ServerConfig {
+  const configFile = file && readConfigFile(etcd, 'etcd.yml', file);
+  const result = readConfig(args, {}, etcd, configFile);
+  if (result.kind === 'exit') throw new Error(`exit ${result.code}: ${result.stderr}`);
+  return result.config;
 }
 
-function refusal(words: readonly string[]): readonly [number, string] {
-  const read = readConfig(words, {}, etcd);
-  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
-  return [read.code, read.stderr.split('\n')[0] ?? ''];
+function parseError(args: readonly string[]): readonly [number, string] {
+  const result = readConfig(args, {}, etcd);
+  if (result.kind === 'config') throw new Error('expected the configuration to be rejected');
+  return [result.code, result.stderr.split('\n')[0] ?? ''];
 }
 
 /** Each row has a flag and the resulting configuration. */
-const honoured: readonly (readonly [string, Partial<ServerConfig>])[] = [
+const supportedFlags: readonly (readonly [string, Partial<ServerConfig>])[] = [
   ['--enable-v2', { enableV2: true }],
   ['--log-level=warn', { logLevel: 'warn' }],
   ['--log-level=panic', { logLevel: 'error' }],
@@ -55,7 +55,7 @@ const honoured: readonly (readonly [string, Partial<ServerConfig>])[] = [
   ],
 ];
 
-const ofV3: readonly (readonly [readonly string[], Partial<V3Settings>])[] = [
+const v3Flags: readonly (readonly [readonly string[], Partial<V3Settings>])[] = [
   [['--quota-backend-bytes=7'], { limits: { storeBytes: 7 } }],
   [['--quota-backend-bytes=-1'], { limits: { storeBytes: Infinity } }],
   [['--max-txn-ops=7'], { limits: { txnOperations: 7 } }],
@@ -91,42 +91,42 @@ const ofV3: readonly (readonly [readonly string[], Partial<V3Settings>])[] = [
 ];
 
 describe('etcd flags', () => {
-  it.each(honoured)('applies %s', (word, wanted) => {
-    const [field = ''] = Object.keys(wanted);
+  it.each(supportedFlags)('applies %s', (arg, expected) => {
+    const [field = ''] = Object.keys(expected);
 
-    expect(config([word])).toMatchObject(wanted);
-    expect(config([])[field as keyof ServerConfig]).not.toEqual(Object.values(wanted)[0]);
+    expect(parseConfig([arg])).toMatchObject(expected);
+    expect(parseConfig([])[field as keyof ServerConfig]).not.toEqual(Object.values(expected)[0]);
   });
 
-  it.each(ofV3)('applies %j to the v3 settings', (words, wanted) => {
-    expect(config(words).v3).toMatchObject(wanted);
-    expect(config([]).v3).not.toMatchObject(wanted);
+  it.each(v3Flags)('applies %j to the v3 settings', (args, expected) => {
+    expect(parseConfig(args).v3).toMatchObject(expected);
+    expect(parseConfig([]).v3).not.toMatchObject(expected);
   });
 
   it('accepts flags that have no effect, with a notice only for non-default values', () => {
-    const words = ['--pre-vote', '--experimental-initial-corrupt-check', '--backend-batch-limit=0'];
+    const args = ['--pre-vote', '--experimental-initial-corrupt-check', '--backend-batch-limit=0'];
 
-    expect(config(words).notices).toEqual([
+    expect(parseConfig(args).notices).toEqual([
       '-experimental-initial-corrupt-check=true has no effect: each member verifies the ' +
         'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
   });
 
   it('accepts the flags that kubeadm passes to 3.6, and names the feature gate that has no effect', () => {
-    const words = [
+    const args = [
       '--feature-gates=InitialCorruptCheck=true',
       '--watch-progress-notify-interval=5s',
     ];
 
-    expect(config(words).notices).toEqual([
+    expect(parseConfig(args).notices).toEqual([
       '--feature-gates=InitialCorruptCheck=true has no effect: each member verifies the ' +
         'checksums of its own files. To compare members, run etcdctl endpoint hashkv',
     ]);
-    expect(config(['--feature-gates=InitialCorruptCheck=false']).notices).toEqual([]);
+    expect(parseConfig(['--feature-gates=InitialCorruptCheck=false']).notices).toEqual([]);
   });
 
   it('accepts the etcd 3.5 name of a flag, with a warning', () => {
-    const { warnings, notices } = config(['--experimental-compaction-batch-limit=5']);
+    const { warnings, notices } = parseConfig(['--experimental-compaction-batch-limit=5']);
 
     expect(warnings).toContain(
       '--experimental-compaction-batch-limit is the etcd 3.5 name, and was removed in 3.7: ' +
@@ -177,8 +177,8 @@ describe('etcd flags', () => {
       ['--auto-compaction-retention=soon'],
       '-auto-compaction-retention=soon is invalid: use a number of hours, or a duration such as 5m',
     ],
-  ])('exits with 1 and gives the reason for %j', (words, message) => {
-    expect(refusal(words)).toEqual([1, message]);
+  ])('exits with 1 and gives the reason for %j', (args, message) => {
+    expect(parseError(args)).toEqual([1, message]);
   });
 
   it.each([
@@ -201,14 +201,14 @@ describe('etcd flags', () => {
       'invalid value "CompactHashCheck" for flag -feature-gates: missing bool value for CompactHashCheck',
     ],
     ['--enable-v3', 'flag provided but not defined: -enable-v3. Did you mean -enable-v2?'],
-  ])('exits with 2 for %s', (word, message) => {
-    expect(refusal([word])).toEqual([2, message]);
+  ])('exits with 2 for %s', (arg, message) => {
+    expect(parseError([arg])).toEqual([2, message]);
   });
 
   it('uses etcd’s defaults', () => {
-    const read = config(['--name=n1']);
+    const result = parseConfig(['--name=n1']);
 
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       dataDir: 'n1.etcd',
       snapshotCount: 10_000,
       listenPeerUrls: ['http://localhost:2380'],
@@ -218,28 +218,30 @@ describe('etcd flags', () => {
       enableV2: false,
       enableV3: true,
     });
-    expect([...read.initialCluster]).toEqual([['n1', ['http://localhost:2380']]]);
-    expect(read.notices).toEqual([]);
+    expect([...result.initialCluster]).toEqual([['n1', ['http://localhost:2380']]]);
+    expect(result.notices).toEqual([]);
   });
 
   it('derives the initial cluster of a single member from its advertised peer URLs', () => {
-    const read = config(['--initial-advertise-peer-urls=http://10.0.0.1:2380']);
+    const result = parseConfig(['--initial-advertise-peer-urls=http://10.0.0.1:2380']);
 
-    expect([...read.initialCluster]).toEqual([['default', ['http://10.0.0.1:2380']]]);
+    expect([...result.initialCluster]).toEqual([['default', ['http://10.0.0.1:2380']]]);
   });
 
   it.runIf(etcdFound)('covers every flag of the locally installed etcd', () => {
     const { stdout } = spawnSync('etcd', ['--help'], { env: cleanEnvironment(), encoding: 'utf8' });
-    const theirs = [...stdout.matchAll(/^ {2}--([\w-]+)/gm)].map(([, name = '']) => name);
-    const ours = new Set(etcd.flags.flatMap(({ name, formerly = name }) => [name, formerly]));
+    const realFlags = [...stdout.matchAll(/^ {2}--([\w-]+)/gm)].map(([, name = '']) => name);
+    const corralFlags = new Set(
+      etcd.flags.flatMap(({ name, formerly = name }) => [name, formerly]),
+    );
 
-    expect(theirs.length).toBeGreaterThan(50);
-    expect(theirs.filter((name) => !ours.has(name))).toEqual([]);
+    expect(realFlags.length).toBeGreaterThan(50);
+    expect(realFlags.filter((name) => !corralFlags.has(name))).toEqual([]);
   });
 });
 
 describe('configuration file', () => {
-  const told = {
+  const fileContent = {
     name: 'n1',
     'data-dir': '/d',
     'snapshot-count': 7,
@@ -255,9 +257,9 @@ describe('configuration file', () => {
   };
 
   it('uses flag names as keys, and sections for certificates', () => {
-    const read = config([], told);
+    const result = parseConfig([], fileContent);
 
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       name: 'n1',
       dataDir: '/d',
       walDir: undefined,
@@ -268,17 +270,17 @@ describe('configuration file', () => {
       clientTls: { certFile: '/c', keyFile: '/k', clientCertAuth: true },
       peerTls: { certFile: '/pc', keyFile: '/pk' },
     });
-    expect(read.v3.grpc.keepaliveTimeoutMs).toBe(3_000);
-    expect(read.warnings).toContain(
+    expect(result.v3.grpc.keepaliveTimeoutMs).toBe(3_000);
+    expect(result.warnings).toContain(
       'etcd.yml has an unknown setting: snapshot-cout. Did you mean snapshot-count?',
     );
   });
 
   it('ignores other flags and logs a notice', () => {
-    const read = config(['--name=flag', '--max-wals=1'], told);
+    const result = parseConfig(['--name=flag', '--max-wals=1'], fileContent);
 
-    expect(read).toMatchObject({ name: 'n1', maxWals: 5 });
-    expect(read.notices).toEqual([
+    expect(result).toMatchObject({ name: 'n1', maxWals: 5 });
+    expect(result.notices).toEqual([
       'using the configuration file etcd.yml; other flags and environment variables are ignored',
     ]);
   });
@@ -295,8 +297,8 @@ describe('configuration file', () => {
   it.each([
     [['name'], 'etcd.yml is not a YAML mapping: write one NAME: VALUE per line'],
     [{ name: { a: 1 } }, 'etcd.yml: name must be a string'],
-  ])('rejects %j', (content, message) => {
-    expect(() => readConfigFile(etcd, 'etcd.yml', content)).toThrow(message);
+  ])('rejects %j', (yaml, message) => {
+    expect(() => readConfigFile(etcd, 'etcd.yml', yaml)).toThrow(message);
   });
 
   it('reports the key and file of an invalid value', () => {

@@ -3,9 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.js';
 import { etcd, etcd2 } from '../../src/config/flags.js';
 
-const certificate = ['--cert-file=/c', '--key-file=/k', '--listen-client-urls=https://127.0.0.1:1'];
-const advertised = '--advertise-client-urls=https://127.0.0.1:1';
-const suites = (...names: readonly string[]): string => `--cipher-suites=${names.join(',')}`;
+const certificateArgs = [
+  '--cert-file=/c',
+  '--key-file=/k',
+  '--listen-client-urls=https://127.0.0.1:1',
+];
+const advertiseArg = '--advertise-client-urls=https://127.0.0.1:1';
+const cipherSuitesArg = (...names: readonly string[]): string =>
+  `--cipher-suites=${names.join(',')}`;
 
 describe('etcd command line validation', () => {
   it.each([
@@ -19,11 +24,11 @@ describe('etcd command line validation', () => {
       'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url',
     ],
     [
-      [...certificate, advertised, suites('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')],
+      [...certificateArgs, advertiseArg, cipherSuitesArg('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')],
       'missing an HTTP/2-required AES_128_GCM_SHA256 cipher',
     ],
     [
-      ['--tls-min-version=TLS1.3', suites('TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256')],
+      ['--tls-min-version=TLS1.3', cipherSuitesArg('TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256')],
       'cipher suites cannot be configured when only TLS1.3 is enabled',
     ],
     [
@@ -31,10 +36,10 @@ describe('etcd command line validation', () => {
       'min version (TLS1.3) is greater than max version (TLS1.2)',
     ],
     [['--log-outputs=default,stdout'], 'multi logoutput for "default" is not supported yet'],
-  ])('rejects %j', (words, why) => {
-    expect(readConfig(words, {}, etcd)).toMatchObject({
+  ])('rejects %j', (args, message) => {
+    expect(readConfig(args, {}, etcd)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining(why) as string,
+      stderr: expect.stringContaining(message) as string,
     });
   });
 
@@ -42,18 +47,24 @@ describe('etcd command line validation', () => {
     [['--listen-peer-urls=http://localhost:2380,http://[::1]:2380,http://0.0.0.0:2381']],
     [['--listen-metrics-urls=https://127.0.0.1:2381', '--auto-tls']],
     // Without TLS, no cipher is negotiated.
-    [[suites('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')]],
-    [[...certificate, advertised, suites('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256')]],
-  ])('accepts %j', (words) => {
-    expect(readConfig(words, {}, etcd).kind).toBe('config');
+    [[cipherSuitesArg('TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384')]],
+    [
+      [
+        ...certificateArgs,
+        advertiseArg,
+        cipherSuitesArg('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'),
+      ],
+    ],
+  ])('accepts %j', (args) => {
+    expect(readConfig(args, {}, etcd).kind).toBe('config');
   });
 
   it.each(['x', ''])(
     'rejects a flag whose variable is also set (to "%s"), while etcd2 uses the flag',
     (value) => {
-      const read = readConfig(['--name=y'], { ETCD_NAME: value }, etcd);
+      const result = readConfig(['--name=y'], { ETCD_NAME: value }, etcd);
 
-      expect(read).toMatchObject({
+      expect(result).toMatchObject({
         code: 1,
         stderr: expect.stringMatching(
           /^conflicting environment variable ETCD_NAME is shadowed/,

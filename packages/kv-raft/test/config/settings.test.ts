@@ -44,8 +44,8 @@ describe('a single setting', () => {
       },
     ],
     ['feature-gates', 'SetMemberLocalAddr=true', { kind: 'wrong' }],
-  ])('classifies %s=%s', (name, value, judged) => {
-    expect(judgeSetting(name, value, 'corral')).toMatchObject(judged);
+  ])('classifies %s=%s', (name, value, expected) => {
+    expect(judgeSetting(name, value, 'corral')).toMatchObject(expected);
   });
 
   it('classifies etcd’s flags as effective and Corral’s as ineffective for a real etcd', () => {
@@ -83,7 +83,7 @@ describe('conflicting settings', () => {
     ],
     // A member’s addresses are not checked, because they are filled in later.
     [{ ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379', ETCD_MAX_TXN_OPS: '5' }, undefined],
-  ])('checks %j and reports %s', (variables, why) => {
-    expect(contradictionIn(new Map(Object.entries(variables)))).toBe(why);
+  ])('checks %j and reports %s', (variables, message) => {
+    expect(contradictionIn(new Map(Object.entries(variables)))).toBe(message);
   });
 });

@@ -4,15 +4,15 @@ import { expect, it } from 'vitest';
 import { etcd2 } from '../../src/config/flags.js';
 
 it('gives etcd-proxy a subset of etcd2’s flags, with the same defaults except for two', () => {
-  const ofEtcd2 = new Map(etcd2.flags.map((flag) => [flag.name, flag]));
+  const etcd2Flags = new Map(etcd2.flags.map((flag) => [flag.name, flag]));
 
-  const unknown = etcdProxy.flags.filter(({ name }) => !ofEtcd2.has(name));
-  const different = etcdProxy.flags.filter(({ name, kind, fallback, idle }) => {
-    const other = ofEtcd2.get(name);
-    return idle === undefined && (other?.kind !== kind || other.fallback !== fallback);
+  const unknownFlags = etcdProxy.flags.filter(({ name }) => !etcd2Flags.has(name));
+  const differingFlags = etcdProxy.flags.filter(({ name, kind, fallback, idle }) => {
+    const etcd2Flag = etcd2Flags.get(name);
+    return idle === undefined && (etcd2Flag?.kind !== kind || etcd2Flag.fallback !== fallback);
   });
 
-  expect(unknown).toEqual([]);
-  expect(different.map(({ name }) => name)).toEqual(['initial-cluster', 'proxy']);
+  expect(unknownFlags).toEqual([]);
+  expect(differingFlags.map(({ name }) => name)).toEqual(['initial-cluster', 'proxy']);
   expect(etcdProxy.version).toBe(etcd2.version);
 });

@@ -6,16 +6,16 @@ import type { ServerConfig } from '../../src/config/config.js';
 
 type Environment = Readonly<Record<string, string>>;
 
-function config(words: readonly string[], environment: Environment = {}): ServerConfig {
-  const read = readConfig(['-data-dir=/d', ...words], environment);
-  if (read.kind === 'exit') throw new Error(`exit ${read.code}: ${read.stderr}`);
-  return read.config;
+function parseConfig(args: readonly string[], environment: Environment = {}): ServerConfig {
+  const result = readConfig(['-data-dir=/d', ...args], environment);
+  if (result.kind === 'exit') throw new Error(`exit ${result.code}: ${result.stderr}`);
+  return result.config;
 }
 
-function refusal(words: readonly string[]): [number, string] {
-  const read = readConfig(words, {});
-  if (read.kind === 'config') throw new Error('expected the configuration to be rejected');
-  return [read.code, read.stderr];
+function parseError(args: readonly string[]): [number, string] {
+  const result = readConfig(args, {});
+  if (result.kind === 'config') throw new Error('expected the configuration to be rejected');
+  return [result.code, result.stderr];
 }
 
 const sides = [
@@ -24,26 +24,30 @@ const sides = [
 ] as const;
 
 describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
-  const pair = [`-${prefix}cert-file=/c`, `-${prefix}key-file=/k`];
+  const keyPairArgs = [`-${prefix}cert-file=/c`, `-${prefix}key-file=/k`];
 
   it('reads the file names from flags and from environment variables', () => {
-    const byFlag = config([...pair, `-${prefix}trusted-ca-file=/t`, `-${prefix}client-cert-auth`]);
-    const byVariable = config([], {
+    const fromFlags = parseConfig([
+      ...keyPairArgs,
+      `-${prefix}trusted-ca-file=/t`,
+      `-${prefix}client-cert-auth`,
+    ]);
+    const fromVariables = parseConfig([], {
       [`${variable}CERT_FILE`]: '/c',
       [`${variable}KEY_FILE`]: '/k',
       [`${variable}TRUSTED_CA_FILE`]: '/t',
       [`${variable}CLIENT_CERT_AUTH`]: 'true',
     });
 
-    const wanted: TlsFileNames = {
+    const expected: TlsFileNames = {
       certFile: '/c',
       keyFile: '/k',
       caFiles: ['/t'],
       clientCertAuth: true,
     };
-    expect(byFlag[field]).toEqual(wanted);
-    expect(byVariable[field]).toEqual(wanted);
-    expect(config([])[field]).toEqual({
+    expect(fromFlags[field]).toEqual(expected);
+    expect(fromVariables[field]).toEqual(expected);
+    expect(parseConfig([])[field]).toEqual({
       certFile: undefined,
       keyFile: undefined,
       caFiles: [],
@@ -52,8 +56,12 @@ describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
   });
 
   it('requires client certificates with the deprecated ca-file, but not with trusted-ca-file alone', () => {
-    const trusted = config([...pair, `-${prefix}trusted-ca-file=/t`]);
-    const deprecated = config([...pair, `-${prefix}ca-file=/o`, `-${prefix}trusted-ca-file=/t`]);
+    const trusted = parseConfig([...keyPairArgs, `-${prefix}trusted-ca-file=/t`]);
+    const deprecated = parseConfig([
+      ...keyPairArgs,
+      `-${prefix}ca-file=/o`,
+      `-${prefix}trusted-ca-file=/t`,
+    ]);
 
     expect(trusted[field]).toMatchObject({ caFiles: ['/t'], clientCertAuth: false });
     expect(deprecated[field]).toMatchObject({ caFiles: ['/o', '/t'], clientCertAuth: true });
@@ -62,49 +70,54 @@ describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
   it.each([
     [`-${prefix}cert-file=/c`, 'key: , cert: /c'],
     [`-${prefix}key-file=/k`, 'key: /k, cert: '],
-  ])('exits with 1 if only %s is set', (word, given) => {
-    expect(refusal([word])).toEqual([
+  ])('exits with 1 if only %s is set', (arg, files) => {
+    expect(parseError([arg])).toEqual([
       1,
-      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file and ` +
+      `KeyFile and CertFile must both be present[${files}]. Set both -${prefix}cert-file and ` +
         `-${prefix}key-file, or neither\n`,
     ]);
   });
 
   it('requires a certificate to listen on https', () => {
     const url = 'https://127.0.0.1:1';
-    const words = [`-listen-${side}-urls=${url}`, '-advertise-client-urls=http://a:1'];
+    const args = [`-listen-${side}-urls=${url}`, '-advertise-client-urls=http://a:1'];
 
-    expect(refusal(words)).toEqual([
+    expect(parseError(args)).toEqual([
       1,
       `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` +
         `-${prefix}cert-file and -${prefix}key-file, or use an http URL\n`,
     ]);
-    expect(config([...words, ...pair]).warnings).toEqual([]);
+    expect(parseConfig([...args, ...keyPairArgs]).warnings).toEqual([]);
   });
 
   it('warns about client-cert-auth without a trusted CA file', () => {
-    const asked = [
+    const baseArgs = [
       `-listen-${side}-urls=https://a:1`,
       '-advertise-client-urls=http://a:1',
-      ...pair,
+      ...keyPairArgs,
     ];
-    const words = [...asked, `-${prefix}client-cert-auth`];
+    const args = [...baseArgs, `-${prefix}client-cert-auth`];
 
-    const { warnings } = config(words);
-    const own = config([...words, `-${prefix}trusted-ca-file=/ca`]).warnings;
+    const { warnings } = parseConfig(args);
+    const warningsWithCa = parseConfig([...args, `-${prefix}trusted-ca-file=/ca`]).warnings;
 
     expect(warnings).toEqual([
       `-${prefix}client-cert-auth without -${prefix}trusted-ca-file accepts any certificate ` +
         'that is signed by a public CA. Specify your own CA file.',
     ]);
-    expect([own, config(asked).warnings]).toEqual([[], []]);
+    expect([warningsWithCa, parseConfig(baseArgs).warnings]).toEqual([[], []]);
   });
 
   it('ignores certificates with a warning if the URL is http', () => {
-    const words = [`-listen-${side}-urls=http://a:1`, '-advertise-client-urls=http://a:1'];
+    const args = [`-listen-${side}-urls=http://a:1`, '-advertise-client-urls=http://a:1'];
 
-    const ca = `-${prefix}trusted-ca-file=/ca`;
-    const { warnings } = config([...words, ...pair, ca, `-${prefix}client-cert-auth`]);
+    const caArg = `-${prefix}trusted-ca-file=/ca`;
+    const { warnings } = parseConfig([
+      ...args,
+      ...keyPairArgs,
+      caArg,
+      `-${prefix}client-cert-auth`,
+    ]);
 
     expect(warnings).toEqual([
       `The scheme of ${side} url http://a:1 is http while ${side} key/cert files are presented. ` +
@@ -116,7 +129,7 @@ describe.each(sides)('$side TLS flags', ({ side, prefix, variable, field }) => {
 });
 
 it('does not warn about peer URLs on a proxy, which does not listen for peers', () => {
-  const words = ['-proxy=on', '-peer-cert-file=/c', '-peer-key-file=/k'];
+  const args = ['-proxy=on', '-peer-cert-file=/c', '-peer-key-file=/k'];
 
-  expect(config(words).warnings).toEqual([]);
+  expect(parseConfig(args).warnings).toEqual([]);
 });

@@ -23,42 +23,48 @@ import type { Request } from '../../src/disk/request-codec.js';
 import { codeOf } from '../support/code-of.js';
 import { entries, setEntry } from '../support/entries.js';
 
-const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
+const safeInteger = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const data = fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes));
 const kind = fc.constantFrom('add', 'remove', 'update', 'addLearner');
 const node = fc.stringMatching(/^[0-9a-f]{1,16}$/);
 const entry = fc.oneof(
-  fc.record({ term: count, kind: fc.constantFrom('command', 'empty'), data }).map((one) => ({
-    ...one,
-    change: undefined,
-  })),
-  fc.record({ term: count, change: fc.record({ kind, node, context: data }) }).map((one) => ({
-    ...one,
-    kind: 'membership' as const,
-    data: new Uint8Array(0),
-  })),
+  fc
+    .record({ term: safeInteger, kind: fc.constantFrom('command', 'empty'), data })
+    .map((fields) => ({
+      ...fields,
+      change: undefined,
+    })),
+  fc
+    .record({ term: safeInteger, change: fc.record({ kind, node, context: data }) })
+    .map((fields) => ({
+      ...fields,
+      kind: 'membership' as const,
+      data: new Uint8Array(0),
+    })),
 );
 const block = fc
   .tuple(fc.nat({ max: 2 ** 50 }), fc.array(entry, { minLength: 1, maxLength: 8 }))
-  .map(([first, list]) => list.map((one, i) => ({ index: first + i, ...one })));
+  .map(([firstIndex, logEntries]) =>
+    logEntries.map((fields, i) => ({ index: firstIndex + i, ...fields })),
+  );
 
 const path = fc.string({ unit: 'grapheme', maxLength: 20 });
 const value = fc.string({ unit: 'grapheme', maxLength: 40 });
-const base = { path, value, dir: fc.boolean(), refresh: fc.boolean() };
+const baseFields = { path, value, dir: fc.boolean(), refresh: fc.boolean() };
 const expiration = fc.option(fc.double({ noNaN: true }), { nil: undefined });
 const prevValue = fc.option(value, { nil: undefined });
 const request: fc.Arbitrary<Request> = fc.oneof(
-  fc.record({ kind: fc.constantFrom('set', 'update'), ...base, expiration }),
-  fc.record({ kind: fc.constant('create'), ...base, expiration, unique: fc.boolean() }),
+  fc.record({ kind: fc.constantFrom('set', 'update'), ...baseFields, expiration }),
+  fc.record({ kind: fc.constant('create'), ...baseFields, expiration, unique: fc.boolean() }),
   fc.record({
     kind: fc.constant('compareAndSwap'),
-    ...base,
+    ...baseFields,
     expiration,
     prevValue,
-    prevIndex: count,
+    prevIndex: safeInteger,
   }),
   fc.record({ kind: fc.constant('delete'), path, dir: fc.boolean(), recursive: fc.boolean() }),
-  fc.record({ kind: fc.constant('compareAndDelete'), path, prevValue, prevIndex: count }),
+  fc.record({ kind: fc.constant('compareAndDelete'), path, prevValue, prevIndex: safeInteger }),
   fc.record({ kind: fc.constant('expire'), now: fc.double({ noNaN: true }) }),
   fc.constant({ kind: 'barrier' as const }),
 );
@@ -66,46 +72,50 @@ const request: fc.Arbitrary<Request> = fc.oneof(
 describe('entry blocks', () => {
   it('round-trips any entries', () => {
     fc.assert(
-      fc.property(block, (list) => {
-        expect(decodeEntries(encodeEntries(list))).toEqual(list);
+      fc.property(block, (logEntries) => {
+        expect(decodeEntries(encodeEntries(logEntries))).toEqual(logEntries);
       }),
     );
   });
 
   it('evicts a cached block after several large blocks are encoded', () => {
-    const list = entries(1, 1, 1);
-    const first = encodeEntries(list);
+    const logEntries = entries(1, 1, 1);
+    const first = encodeEntries(logEntries);
 
     for (const index of [2, 3, 4]) encodeEntries([setEntry(index, 'a', 'x'.repeat(5_000_000))]);
 
-    expect(encodeEntries(list)).not.toBe(first);
-    expect(encodeEntries(list)).toEqual(first);
+    expect(encodeEntries(logEntries)).not.toBe(first);
+    expect(encodeEntries(logEntries)).toEqual(first);
   });
 
   it('encodes the same entries only once, for the log and all peers', () => {
-    const list = entries(1, 5, 1);
+    const logEntries = entries(1, 5, 1);
 
-    expect(encodeEntries(list)).toBe(encodeEntries(list));
-    expect(encodeEntries(list.slice(0, 4))).not.toBe(encodeEntries(list));
+    expect(encodeEntries(logEntries)).toBe(encodeEntries(logEntries));
+    expect(encodeEntries(logEntries.slice(0, 4))).not.toBe(encodeEntries(logEntries));
   });
 
   it('does not reuse a cached block that only shares the first entry', () => {
     const [first, second] = entries(1, 2, 1);
-    const lists = [
+    const entryLists = [
       [first!, second!],
       [first!, ...entries(2, 2, 3)],
     ];
 
-    expect(lists.map((list) => decodeEntries(encodeEntries(list)))).toEqual(lists);
+    expect(entryLists.map((logEntries) => decodeEntries(encodeEntries(logEntries)))).toEqual(
+      entryLists,
+    );
   });
 
   it('keeps a large block cached while small ones are encoded', () => {
     const large = [setEntry(1, 'a', 'x'.repeat(5_000_000))];
-    const lists = [large, ...[2, 3, 4, 5].map((index) => entries(index, index, 1))];
+    const entryLists = [large, ...[2, 3, 4, 5].map((index) => entries(index, index, 1))];
 
-    const blocks = lists.map(encodeEntries);
+    const blocks = entryLists.map(encodeEntries);
 
-    expect(lists.map((list, i) => encodeEntries(list) === blocks[i])).not.toContain(false);
+    expect(
+      entryLists.map((logEntries, i) => encodeEntries(logEntries) === blocks[i]),
+    ).not.toContain(false);
   });
 
   it('accepts an empty block', () => {
@@ -121,7 +131,7 @@ describe('entry blocks', () => {
     ['a change without a member', 2, [0]],
     ['a change of an unknown kind', 2, [9, 0]],
     ['a change with a truncated member ID', 2, [0, 2, 0x61]],
-  ])('rejects %s', (_what, kindByte, content) => {
+  ])('rejects %s', (_scenario, kindByte, content) => {
     const command = { ...entries(1, 1, 1)[0]!, data: Buffer.from(content) };
     const bytes = Buffer.from(encodeEntries([command, ...entries(2, 2, 1)]));
     bytes.writeUInt8(kindByte, 12);
@@ -135,12 +145,12 @@ describe('entry blocks', () => {
 
   it('rejects a truncated block, and throws only E_ENTRY_BLOCK for a modified one', () => {
     fc.assert(
-      fc.property(block, fc.nat(), fc.nat({ max: 255 }), (list, at, byte) => {
-        const bytes = Buffer.from(encodeEntries(list));
-        const cut = bytes.subarray(0, at % bytes.length);
-        bytes.writeUInt8(byte, at % bytes.length);
+      fc.property(block, fc.nat(), fc.nat({ max: 255 }), (logEntries, offset, byte) => {
+        const bytes = Buffer.from(encodeEntries(logEntries));
+        const truncated = bytes.subarray(0, offset % bytes.length);
+        bytes.writeUInt8(byte, offset % bytes.length);
 
-        expect(codeOf(() => decodeEntries(cut))).toBe('E_ENTRY_BLOCK');
+        expect(codeOf(() => decodeEntries(truncated))).toBe('E_ENTRY_BLOCK');
         expect(['E_ENTRY_BLOCK', 'no error']).toContain(codeOf(() => decodeEntries(bytes)));
       }),
     );
@@ -166,12 +176,18 @@ describe('entry blocks', () => {
 describe('request encoding', () => {
   it('round-trips any request and its ID', () => {
     fc.assert(
-      fc.property(request, count, count, count, (one, session, sequence, low) => {
-        const bytes = encodeRequest({ session, sequence, low }, one);
+      fc.property(
+        request,
+        safeInteger,
+        safeInteger,
+        safeInteger,
+        (original, session, sequence, low) => {
+          const bytes = encodeRequest({ session, sequence, low }, original);
 
-        expect(decodeRequest(bytes)).toEqual(one);
-        expect(readRequestId(bytes)).toEqual({ session, sequence, low });
-      }),
+          expect(decodeRequest(bytes)).toEqual(original);
+          expect(readRequestId(bytes)).toEqual({ session, sequence, low });
+        },
+      ),
     );
   });
 
@@ -183,12 +199,12 @@ describe('request encoding', () => {
 
   it('reports a request as valid exactly when it can be decoded', () => {
     fc.assert(
-      fc.property(request, fc.nat(), (one, at) => {
-        const whole = encodeRequest({ session: 1, sequence: 2, low: 1 }, one);
-        const cut = whole.subarray(0, at % whole.length);
+      fc.property(request, fc.nat(), (original, offset) => {
+        const encoded = encodeRequest({ session: 1, sequence: 2, low: 1 }, original);
+        const truncated = encoded.subarray(0, offset % encoded.length);
 
-        expect(isRequest(whole)).toBe(true);
-        expect(isRequest(cut)).toBe(codeOf(() => decodeRequest(cut)) === 'no error');
+        expect(isRequest(encoded)).toBe(true);
+        expect(isRequest(truncated)).toBe(codeOf(() => decodeRequest(truncated)) === 'no error');
       }),
     );
   });
@@ -199,21 +215,28 @@ describe('request encoding', () => {
     { kind: 'delete', path: '/1/a', dir: false, recursive: false },
     { kind: 'compareAndDelete', path: '/1/a', prevValue: 'old', prevIndex: 0 },
     { kind: 'update', path: '/1/a', value: '', dir: true, expiration: undefined, refresh: false },
-  ])('rejects a $kind request truncated at any offset', (one) => {
-    const whole = encodeRequest({ session: 1, sequence: 2, low: 1 }, one);
-    const cuts = Array.from(whole, (_, at) => whole.subarray(0, at));
+  ])('rejects a $kind request truncated at any offset', (original) => {
+    const encoded = encodeRequest({ session: 1, sequence: 2, low: 1 }, original);
+    const truncations = Array.from(encoded, (_, offset) => encoded.subarray(0, offset));
 
-    expect(cuts.filter(isRequest)).toEqual([]);
-    expect(cuts.map((cut) => codeOf(() => decodeRequest(cut)))).toEqual(
-      cuts.map(() => 'E_REQUEST_BYTES'),
+    expect(truncations.filter(isRequest)).toEqual([]);
+    expect(truncations.map((truncated) => codeOf(() => decodeRequest(truncated)))).toEqual(
+      truncations.map(() => 'E_REQUEST_BYTES'),
     );
   });
 
   it('accepts a plain Uint8Array as well as a Buffer', () => {
-    const [id, one] = [{ session: 1, sequence: 2, low: 1 }, { kind: 'expire', now: 5 } as const];
-    const view = new Uint8Array(encodeRequest(id, one));
+    const [id, original] = [
+      { session: 1, sequence: 2, low: 1 },
+      { kind: 'expire', now: 5 } as const,
+    ];
+    const view = new Uint8Array(encodeRequest(id, original));
 
-    expect([readRequestId(view), decodeRequest(view), isRequest(view)]).toEqual([id, one, true]);
+    expect([readRequestId(view), decodeRequest(view), isRequest(view)]).toEqual([
+      id,
+      original,
+      true,
+    ]);
   });
 
   it('wraps a command for the v3 state machine', () => {
@@ -233,23 +256,23 @@ describe('request encoding', () => {
   it('extracts the path of a set command only if it is under the given directory', () => {
     const id = { session: 1, sequence: 2, low: 1 };
     const content = { value: 'x', dir: false, expiration: undefined, refresh: false };
-    const found = (kind: 'set' | 'update', path: string): string | undefined =>
+    const pathSetBy = (kind: 'set' | 'update', path: string): string | undefined =>
       pathSetBelow(encodeRequest(id, { kind, path, ...content }), '/0/members');
 
-    expect(found('set', '/0/members/a/ä')).toBe('/0/members/a/ä');
-    expect(found('set', '/0/membership')).toBeUndefined();
-    expect(found('set', '/0')).toBeUndefined();
-    expect(found('update', '/0/members/a')).toBeUndefined();
+    expect(pathSetBy('set', '/0/members/a/ä')).toBe('/0/members/a/ä');
+    expect(pathSetBy('set', '/0/membership')).toBeUndefined();
+    expect(pathSetBy('set', '/0')).toBeUndefined();
+    expect(pathSetBy('update', '/0/members/a')).toBeUndefined();
     expect(pathSetBelow(encodeRequest(id, { kind: 'barrier' }), '/0/members')).toBeUndefined();
   });
 
   it('rejects invalid bytes with E_REQUEST_BYTES', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-        const unknown = Buffer.from([99, ...bytes]);
+        const unknownKind = Buffer.from([99, ...bytes]);
 
-        expect(codeOf(() => decodeRequest(unknown))).toBe('E_REQUEST_BYTES');
-        expect(isRequest(unknown)).toBe(false);
+        expect(codeOf(() => decodeRequest(unknownKind))).toBe('E_REQUEST_BYTES');
+        expect(isRequest(unknownKind)).toBe(false);
         expect(['E_REQUEST_BYTES', 'no error']).toContain(codeOf(() => decodeRequest(bytes)));
       }),
     );
@@ -265,9 +288,9 @@ describe('request encoding', () => {
 it('round-trips a WAL record at any offset', () => {
   const parts = [Buffer.from('two '), Buffer.from('parts')];
   const { bytes, crc } = encodeRecord(recordType.batch, 5, 77, parts);
-  const around = Buffer.concat([Buffer.from('before'), bytes, Buffer.from('behind')]);
+  const padded = Buffer.concat([Buffer.from('before'), bytes, Buffer.from('behind')]);
 
-  expect(readRecord(around, 6)).toEqual({
+  expect(readRecord(padded, 6)).toEqual({
     type: recordType.batch,
     sequence: 5,
     previousCrc: 77,

@@ -79,10 +79,10 @@ describe('data directory', () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
 
-    const locking = (): unknown => lock(join(file, 'data'));
+    const lockUnderFile = (): unknown => lock(join(file, 'data'));
 
-    expect(locking).toThrow(`cannot create data directory ${join(file, 'data')}: ENOTDIR`);
-    expect(locking).toThrow(expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }));
+    expect(lockUnderFile).toThrow(`cannot create data directory ${join(file, 'data')}: ENOTDIR`);
+    expect(lockUnderFile).toThrow(expect.objectContaining({ code: 'E_DATA_DIR_ACCESS' }));
   });
 
   it.each([
@@ -115,13 +115,13 @@ describe('creating and opening a member', () => {
     await save(storage, [entries(3, 4, 1)], hard(1, 2));
     await storage.close();
     expect(texts(recovered.entries)).toEqual(texts(entries(1, 2, 1)));
-    const wal = join(dataDir, 'member', 'wal');
-    for (const name of await realDiskFs.list(wal)) {
-      expect(statSync(join(wal, name)).mode & 0o777, name).toBe(0o600);
+    const walDir = join(dataDir, 'member', 'wal');
+    for (const name of await realDiskFs.list(walDir)) {
+      expect(statSync(join(walDir, name)).mode & 0o777, name).toBe(0o600);
     }
-    const again = await open(realDiskFs, { dataDir });
-    expect(texts(again.recovered.entries)).toEqual(texts(entries(1, 4, 1)));
-    await again.storage.close();
+    const reopened = await open(realDiskFs, { dataDir });
+    expect(texts(reopened.recovered.entries)).toEqual(texts(entries(1, 4, 1)));
+    await reopened.storage.close();
   });
 
   it('starts over after an interrupted creation', async () => {
@@ -141,10 +141,10 @@ describe('creating and opening a member', () => {
     const disk = new MemoryDisk();
     disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
-    const failure = create(disk);
+    const promise = create(disk);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
-    await expect(failure).rejects.toThrow('cannot create a member in data directory /data: ENOSPC');
+    await expect(promise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
+    await expect(promise).rejects.toThrow('cannot create a member in data directory /data: ENOSPC');
     expect(disk.has('/data/member')).toBe(false);
   });
 
@@ -165,10 +165,10 @@ describe('creating and opening a member', () => {
       throw systemError('EACCES', { kind: 'create', path });
     };
 
-    const failure = open(disk);
+    const promise = open(disk);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
-    await expect(failure).rejects.toThrow('cannot read data directory /data: EACCES');
+    await expect(promise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
+    await expect(promise).rejects.toThrow('cannot read data directory /data: EACCES');
   });
 });
 
@@ -209,23 +209,23 @@ it.each([
 
   await create(disk, { entries: log });
 
-  const begun = disk.crash({ kind: 'power' });
-  const { bytes, used } = await begun.readFile(
+  const crashedDisk = disk.crash({ kind: 'power' });
+  const { bytes, used } = await crashedDisk.readFile(
     '/data/member/wal/0000000000000000-0000000000000001.wal',
   );
   expect(bytes).toHaveLength(size ?? used);
-  const { recovered, storage } = await open(begun);
+  const { recovered, storage } = await open(crashedDisk);
   expect(texts(recovered.entries)).toEqual(texts(log));
   expect(storage.stats.lastSavedIndex).toBe(log.length);
 });
 
 it('defaults to a small first segment, 8 MiB for the next and a 4 MiB reserve', async () => {
   const disk = new MemoryDisk();
-  const { segmentBytes: _, reserveBytes: _other, ...sizeless } = options(disk);
+  const { segmentBytes: _, reserveBytes: _reserveBytes, ...defaultOptions } = options(disk);
   const clock = new ManualClock();
 
-  await createMember(sizeless, { identity, hardState: hard(0), entries: [] });
-  const { storage } = await openMember({ ...sizeless, clock }, () => undefined);
+  await createMember(defaultOptions, { identity, hardState: hard(0), entries: [] });
+  const { storage } = await openMember({ ...defaultOptions, clock }, () => undefined);
   await clock.advance(1_000);
   await storage.close();
 
@@ -248,13 +248,13 @@ it('waits for space when opening a member on a full disk, and warns only once', 
   await create(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
   const [clock, logger] = [new ManualClock(), new RecordingLog()];
-  const opening = open(disk, { clock, logger });
+  const openPromise = open(disk, { clock, logger });
   await clock.advance(3_000);
 
   disk.intercept = () => undefined;
   await clock.advance(1_000);
 
-  await (await opening).storage.close();
+  await (await openPromise).storage.close();
   expect(logger.lines.map(({ message }) => message)).toEqual([
     'disk is full: the member will start when space is available',
   ]);
@@ -277,10 +277,10 @@ it('syncs a freshly copied log before relying on it', async () => {
 
 it.each(['/data/member.tmp/wal', '/data', '/'])(
   'keeps later acknowledged writes if the member was killed before %s was synced',
-  async (folder) => {
+  async (dir) => {
     const disk = new MemoryDisk();
     disk.intercept = ({ kind, path }) => {
-      if (kind === 'syncDirectory' && path === folder) throw new Error('killed');
+      if (kind === 'syncDirectory' && path === dir) throw new Error('killed');
     };
     await expect(
       create(disk, { entries: entries(1, 1, 1), hardState: hard(1, 1) }),
@@ -316,23 +316,23 @@ describe('a separate WAL directory', () => {
     ['of another member', false, { identity: { ...identity, memberId: 'b2' } }],
     ['of another cluster', false, { identity: { ...identity, clusterId: 'c2' } }],
     ['with different initial entries', false, { entries: entries(1, 3, 1) }],
-  ])('is rejected and left intact if it has a log %s', async (_what, hasLived, other) => {
+  ])('is rejected and left intact if it has a log %s', async (_scenario, wasUsed, overrides) => {
     const disk = new MemoryDisk();
     await create(disk, { entries: entries(1, 2, 1) }, { walDir });
     const { storage } = await open(disk, { walDir });
-    if (hasLived) await save(storage, [], hard(1, 0, 'b2'));
+    if (wasUsed) await save(storage, [], hard(1, 0, 'b2'));
     await storage.close();
     await disk.remove('/data');
-    const before = disk.bytes(path);
-    const member = { identity, hardState: hard(0), entries: entries(1, 2, 1), ...other };
+    const bytesBefore = disk.bytes(path);
+    const member = { identity, hardState: hard(0), entries: entries(1, 2, 1), ...overrides };
 
-    const failure = createMember(options(disk, { walDir }), member);
+    const promise = createMember(options(disk, { walDir }), member);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
-    await expect(failure).rejects.toThrow(
+    await expect(promise).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
+    await expect(promise).rejects.toThrow(
       `the log directory /logs contains the log of member ${identity.memberId}`,
     );
-    expect(disk.bytes(path).equals(before)).toBe(true);
+    expect(disk.bytes(path).equals(bytesBefore)).toBe(true);
   });
 
   it('is reused after an interrupted creation of the same member', async () => {
@@ -344,9 +344,13 @@ describe('a separate WAL directory', () => {
     await disk.makeDirectory('/logs/lost+found');
     // This time, the member starts from a snapshot.
     const meta = { index: 7, term: 1, voters: ['a1'] };
-    const later = { ...member, snapshot: { meta, chunks: [] }, entries: entries(8, 9, 1) };
+    const memberWithSnapshot = {
+      ...member,
+      snapshot: { meta, chunks: [] },
+      entries: entries(8, 9, 1),
+    };
 
-    await createMember(options(disk, { walDir }), later);
+    await createMember(options(disk, { walDir }), memberWithSnapshot);
 
     const { recovered } = await open(disk, { walDir });
     expect(texts(recovered.entries)).toEqual(texts(entries(8, 9, 1)));

@@ -9,151 +9,155 @@ import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 /** The parent process, which outlives the test. */
-const other = process.ppid;
-const gone = 2 ** 22 + 1;
-const takeover = `${lockName}.takeover`;
+const livePid = process.ppid;
+const deadPid = 2 ** 22 + 1;
+const takeoverName = `${lockName}.takeover`;
 
-function holder(folder: string): Record<string, unknown> {
-  return JSON.parse(readFileSync(join(folder, lockName), 'utf8')) as Record<string, unknown>;
+function readHolder(dir: string): Record<string, unknown> {
+  return JSON.parse(readFileSync(join(dir, lockName), 'utf8')) as Record<string, unknown>;
 }
 
 /** Writes the lock that process `pid` would leave to the file `name`. */
-function leave(folder: string, name: string, pid: number, change: object = {}): void {
-  const elsewhere = temporaryFolder();
-  lockDirectory(elsewhere, pid);
-  writeFileSync(join(folder, name), JSON.stringify({ ...holder(elsewhere), ...change }));
+function writeLockFile(dir: string, name: string, pid: number, overrides: object = {}): void {
+  const scratchDir = temporaryFolder();
+  lockDirectory(scratchDir, pid);
+  writeFileSync(join(dir, name), JSON.stringify({ ...readHolder(scratchDir), ...overrides }));
 }
 
-function expectTaken(folder: string): void {
-  const lock = lockDirectory(folder, process.pid);
-  expect(holder(folder)['pid']).toBe(process.pid);
-  expect(readdirSync(folder)).toEqual([lockName]);
+function expectLockAcquired(dir: string): void {
+  const lock = lockDirectory(dir, process.pid);
+  expect(readHolder(dir)['pid']).toBe(process.pid);
+  expect(readdirSync(dir)).toEqual([lockName]);
   lock.release();
-  expect(readdirSync(folder)).toEqual([]);
+  expect(readdirSync(dir)).toEqual([]);
 }
 
-function expectRefused(folder: string, who = `process ${other}`): void {
-  const before = readdirSync(folder);
-  expect(() => lockDirectory(folder, process.pid)).toThrow(
-    `the data directory ${folder} is in use by ${who}. Stop that process first, or use a different data ` +
+function expectLockRejected(dir: string, holderName = `process ${livePid}`): void {
+  const filesBefore = readdirSync(dir);
+  expect(() => lockDirectory(dir, process.pid)).toThrow(
+    `the data directory ${dir} is in use by ${holderName}. Stop that process first, or use a different data ` +
       'directory for this member',
   );
-  expect(readdirSync(folder)).toEqual(before);
+  expect(readdirSync(dir)).toEqual(filesBefore);
 }
 
 describe('lockDirectory', () => {
   it('rejects a second process, naming the holder, until the lock is released', () => {
-    const folder = temporaryFolder();
-    const first = lockDirectory(folder, other);
+    const dir = temporaryFolder();
+    const first = lockDirectory(dir, livePid);
 
-    expectRefused(folder);
-    expect(() => lockDirectory(folder, process.pid)).toThrow(
-      expect.objectContaining({ code: 'E_DATA_DIR_LOCKED', details: { folder, pid: other } }),
+    expectLockRejected(dir);
+    expect(() => lockDirectory(dir, process.pid)).toThrow(
+      expect.objectContaining({
+        code: 'E_DATA_DIR_LOCKED',
+        details: { folder: dir, pid: livePid },
+      }),
     );
-    expect(holder(folder)['pid']).toBe(other);
+    expect(readHolder(dir)['pid']).toBe(livePid);
 
     first.release();
-    expectTaken(folder);
+    expectLockAcquired(dir);
   });
 
   it('does not release a lock that another process now holds', () => {
-    const folder = temporaryFolder();
-    const first = lockDirectory(folder, process.pid);
-    leave(folder, lockName, other);
+    const dir = temporaryFolder();
+    const first = lockDirectory(dir, process.pid);
+    writeLockFile(dir, lockName, livePid);
 
     first.release();
 
-    expect(holder(folder)['pid']).toBe(other);
+    expect(readHolder(dir)['pid']).toBe(livePid);
   });
 
   it.each([
-    ['whose process has exited', { pid: gone }],
+    ['whose process has exited', { pid: deadPid }],
     [
       'whose process has exited and has no recorded start time',
-      { pid: gone, startTime: undefined },
+      { pid: deadPid, startTime: undefined },
     ],
     ['whose PID has been reused', { startTime: '0' }],
     ['from before the last reboot', { bootId: 'another boot' }],
-  ])('takes over a lock %s', (_what, change) => {
-    const folder = temporaryFolder();
-    leave(folder, lockName, process.pid, change);
+  ])('takes over a lock %s', (_scenario, overrides) => {
+    const dir = temporaryFolder();
+    writeLockFile(dir, lockName, process.pid, overrides);
 
-    expectTaken(folder);
+    expectLockAcquired(dir);
   });
 
   it('takes over the lock of a zombie process', () => {
-    const folder = temporaryFolder();
-    lockDirectory(folder, other);
-    const path = `/proc/${other}/stat`;
-    const zombie = readFileSync(path, 'utf8').replace(/\) \w /, ') Z ');
+    const dir = temporaryFolder();
+    lockDirectory(dir, livePid);
+    const path = `/proc/${livePid}/stat`;
+    const zombieStat = readFileSync(path, 'utf8').replace(/\) \w /, ') Z ');
     replace(fs, 'readFileSync', (read) => {
-      return ((...given: Parameters<typeof read>) =>
-        given[0] === path ? zombie : read(...given)) as typeof read;
+      return ((...args: Parameters<typeof read>) =>
+        args[0] === path ? zombieStat : read(...args)) as typeof read;
     });
 
-    expectTaken(folder);
+    expectLockAcquired(dir);
   });
 
   it.each([
     ['partially written', '{"pid":'],
-    ['complete', JSON.stringify({ pid: gone, startTime: '1', bootId: '' })],
-  ])('recovers from a crash during a takeover that left %s files', (_what, content) => {
-    const folder = temporaryFolder();
-    for (const name of [lockName, takeover, `${lockName}.${process.pid}`]) {
-      writeFileSync(join(folder, name), content);
+    ['complete', JSON.stringify({ pid: deadPid, startTime: '1', bootId: '' })],
+  ])('recovers from a crash during a takeover that left %s files', (_scenario, content) => {
+    const dir = temporaryFolder();
+    for (const name of [lockName, takeoverName, `${lockName}.${process.pid}`]) {
+      writeFileSync(join(dir, name), content);
     }
 
-    expectTaken(folder);
+    expectLockAcquired(dir);
   });
 
   it('rejects while another process is taking over the lock', () => {
-    const folder = temporaryFolder();
-    leave(folder, lockName, gone);
-    leave(folder, takeover, other);
+    const dir = temporaryFolder();
+    writeLockFile(dir, lockName, deadPid);
+    writeLockFile(dir, takeoverName, livePid);
 
-    expectRefused(folder);
+    expectLockRejected(dir);
   });
 
-  it.each([lockName, takeover])(
+  it.each([lockName, takeoverName])(
     'acquires the lock even if %s disappears during the takeover',
     (name) => {
-      const folder = temporaryFolder();
-      leave(folder, lockName, process.pid, { pid: gone });
-      leave(folder, takeover, process.pid, { pid: gone });
-      replace(fs, 'rmSync', (remove) => (path, how) => {
-        if (path === join(folder, name)) remove(path, { force: true });
-        remove(path, how);
+      const dir = temporaryFolder();
+      writeLockFile(dir, lockName, process.pid, { pid: deadPid });
+      writeLockFile(dir, takeoverName, process.pid, { pid: deadPid });
+      replace(fs, 'rmSync', (remove) => (path, options) => {
+        if (path === join(dir, name)) remove(path, { force: true });
+        remove(path, options);
       });
 
-      expectTaken(folder);
+      expectLockAcquired(dir);
     },
   );
 
   it.each([
-    ['creates the lock file', lockName, other, `process ${other}`],
+    ['creates the lock file', lockName, livePid, `process ${livePid}`],
     [
       'creates the lock file but has not written its PID yet',
       lockName,
       undefined,
       'another process',
     ],
-    ['creates the takeover guard', takeover, other, `process ${other}`],
-  ])('loses a takeover race to a process that first %s', (_what, name, pid, who) => {
-    const folder = temporaryFolder();
-    for (const one of [lockName, name]) leave(folder, one, process.pid, { pid: gone });
-    replace(fs, 'rmSync', (remove) => (path, how) => {
-      remove(path, how);
-      if (path !== join(folder, name)) return;
+    ['creates the takeover guard', takeoverName, livePid, `process ${livePid}`],
+  ])('loses a takeover race to a process that first %s', (_scenario, name, pid, holderName) => {
+    const dir = temporaryFolder();
+    for (const fileName of [lockName, name])
+      writeLockFile(dir, fileName, process.pid, { pid: deadPid });
+    replace(fs, 'rmSync', (remove) => (path, options) => {
+      remove(path, options);
+      if (path !== join(dir, name)) return;
       if (pid === undefined) writeFileSync(path, '');
-      else leave(folder, name, pid);
+      else writeLockFile(dir, name, pid);
     });
 
-    expectRefused(folder, who);
+    expectLockRejected(dir, holderName);
   });
 });
 
 describe('lockDirectory on a limited file system', () => {
-  function failing(call: 'linkSync' | 'writeFileSync', errno: string): void {
+  function failFsCall(call: 'linkSync' | 'writeFileSync', errno: string): void {
     const fail = (): never => {
       throw systemError(errno, { kind: 'create', path: lockName });
     };
@@ -161,34 +165,34 @@ describe('lockDirectory on a limited file system', () => {
   }
 
   it.each(['EPERM', 'ENOTSUP', 'ENOSYS'])('works without hard links (%s)', (errno) => {
-    const folder = temporaryFolder();
-    failing('linkSync', errno);
-    const first = lockDirectory(folder, other);
+    const dir = temporaryFolder();
+    failFsCall('linkSync', errno);
+    const first = lockDirectory(dir, livePid);
 
-    expectRefused(folder);
+    expectLockRejected(dir);
     first.release();
-    expectTaken(folder);
+    expectLockAcquired(dir);
   });
 
   it('proceeds without a lock file on a full disk, but respects an existing holder', () => {
-    const [free, held] = [temporaryFolder(), temporaryFolder()];
-    lockDirectory(held, other);
-    failing('writeFileSync', 'ENOSPC');
+    const [freeDir, heldDir] = [temporaryFolder(), temporaryFolder()];
+    lockDirectory(heldDir, livePid);
+    failFsCall('writeFileSync', 'ENOSPC');
 
-    lockDirectory(free, process.pid).release();
+    lockDirectory(freeDir, process.pid).release();
 
-    expectRefused(held);
-    expect(readdirSync(free)).toEqual([]);
+    expectLockRejected(heldDir);
+    expect(readdirSync(freeDir)).toEqual([]);
   });
 
   it.each(['linkSync', 'writeFileSync'] as const)(
     'fails and leaves no files behind when %s fails',
     (call) => {
-      const folder = temporaryFolder();
-      failing(call, 'EIO');
+      const dir = temporaryFolder();
+      failFsCall(call, 'EIO');
 
-      expect(() => lockDirectory(folder, process.pid)).toThrow('EIO');
-      expect(readdirSync(folder)).toEqual([]);
+      expect(() => lockDirectory(dir, process.pid)).toThrow('EIO');
+      expect(readdirSync(dir)).toEqual([]);
     },
   );
 });

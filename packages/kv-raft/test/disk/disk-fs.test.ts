@@ -8,56 +8,65 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 const mebibyte = 1024 * 1024;
 /** `readFile` scans for the end of the content in chunks of this size. */
-const pieceBytes = 256 * 1024;
+const scanChunkBytes = 256 * 1024;
 
 it.each([
   ['no content', 0, []],
   ['only zeros', mebibyte, []],
   ['a few bytes', 10, [3]],
   ['data on both sides of many zeros', 3 * mebibyte + 7, [0, 2 * mebibyte]],
-  ['a byte at the start of a scan chunk', 2 * mebibyte, [2 * mebibyte - pieceBytes]],
-  ['a byte just before a scan chunk', 2 * mebibyte, [2 * mebibyte - pieceBytes - 1]],
+  ['a byte at the start of a scan chunk', 2 * mebibyte, [2 * mebibyte - scanChunkBytes]],
+  ['a byte just before a scan chunk', 2 * mebibyte, [2 * mebibyte - scanChunkBytes - 1]],
   ['a nonzero last byte', 2 * mebibyte, [2 * mebibyte - 1]],
 ])(
   'reads a file with %s and reports its length without trailing zeros',
-  async (_what, size, places) => {
+  async (_scenario, size, nonZeroOffsets) => {
     const path = join(temporaryFolder(), 'file');
     const content = Buffer.alloc(size);
-    for (const at of places) content[at] = 7;
+    for (const position of nonZeroOffsets) content[position] = 7;
     writeFileSync(path, content);
 
     const { bytes, used } = await realDiskFs.readFile(path);
 
     expect(bytes.equals(content)).toBe(true);
-    expect(used).toBe((places.at(-1) ?? -1) + 1);
+    expect(used).toBe((nonZeroOffsets.at(-1) ?? -1) + 1);
   },
 );
 
 it.each([
   ['shrinks during the read', 10, Infinity],
-  ['returns short reads', 3 * pieceBytes, pieceBytes - 1],
-])('reads all available bytes of a file that %s', async (_what, left, most) => {
-  const path = join(temporaryFolder(), 'file');
-  const content = Buffer.from(Array.from({ length: 3 * pieceBytes }, (_, i) => 1 + (i % 251)));
-  writeFileSync(path, content);
-  replace(fs.promises, 'open', (open) => async (...given) => {
-    const handle = await open(...given);
-    const [stat, read] = [handle.stat.bind(handle), handle.read.bind(handle)];
-    const statThenCut = async (): Promise<fs.Stats> => {
-      const before = await stat();
-      truncateSync(path, left);
-      return before;
-    };
-    const readLess = (bytes: Buffer, from: number, length: number, at: number): unknown =>
-      read(bytes, from, Math.min(length, most), at);
-    return Object.assign(handle, { stat: statThenCut, read: readLess });
-  });
+  ['returns short reads', 3 * scanChunkBytes, scanChunkBytes - 1],
+])(
+  'reads all available bytes of a file that %s',
+  async (_scenario, remainingBytes, bytesPerCallMax) => {
+    const path = join(temporaryFolder(), 'file');
+    const content = Buffer.from(
+      Array.from({ length: 3 * scanChunkBytes }, (_, i) => 1 + (i % 251)),
+    );
+    writeFileSync(path, content);
+    replace(fs.promises, 'open', (open) => async (...args) => {
+      const handle = await open(...args);
+      const [stat, read] = [handle.stat.bind(handle), handle.read.bind(handle)];
+      const statThenTruncate = async (): Promise<fs.Stats> => {
+        const stats = await stat();
+        truncateSync(path, remainingBytes);
+        return stats;
+      };
+      const shortRead = (
+        bytes: Buffer,
+        offset: number,
+        length: number,
+        position: number,
+      ): unknown => read(bytes, offset, Math.min(length, bytesPerCallMax), position);
+      return Object.assign(handle, { stat: statThenTruncate, read: shortRead });
+    });
 
-  const { bytes, used } = await realDiskFs.readFile(path);
+    const { bytes, used } = await realDiskFs.readFile(path);
 
-  expect(bytes.equals(content.subarray(0, left))).toBe(true);
-  expect(used).toBe(left);
-});
+    expect(bytes.equals(content.subarray(0, remainingBytes))).toBe(true);
+    expect(used).toBe(remainingBytes);
+  },
+);
 
 it('writes and reads at explicit positions, and returns fewer bytes at the end of a file', async () => {
   const path = join(temporaryFolder(), 'file');
@@ -78,57 +87,62 @@ it('writes and reads at explicit positions, and returns fewer bytes at the end o
 });
 
 it('leaks no file descriptors when reading or syncing', async () => {
-  const folder = temporaryFolder();
-  const path = join(folder, 'file');
+  const dir = temporaryFolder();
+  const path = join(dir, 'file');
   writeFileSync(path, 'content');
 
   await realDiskFs.readFile(path);
   expect(realDiskFs.readNow(path, 3, 0).toString()).toBe('con');
-  await realDiskFs.syncDirectory(folder);
+  await realDiskFs.syncDirectory(dir);
 
-  const open = readdirSync('/proc/self/fd').map((fd) => {
+  const openPaths = readdirSync('/proc/self/fd').map((fd) => {
     try {
       return readlinkSync(`/proc/self/fd/${fd}`);
     } catch {
       return 'closed by now';
     }
   });
-  expect(open.filter((target) => target.startsWith(folder))).toEqual([]);
+  expect(openPaths.filter((target) => target.startsWith(dir))).toEqual([]);
 });
 
 it.each([
   ['completes a write if the disk accepts only a few bytes at a time', 3, 'written'],
   ['fails a write if the disk accepts no bytes', 0, 'nothing could be written'],
   ['fails a write if the disk returns an error', new Error('EIO'), 'EIO'],
-])('%s', async (_what, most, outcome) => {
+])('%s', async (_scenario, bytesPerCallMax, outcome) => {
   const path = join(temporaryFolder(), 'file');
   const file = await realDiskFs.open(path, 'create');
   onTestFinished(() => file.close());
-  type Done = (error: Error | null, written: number) => void;
-  const write = (fd: number, bytes: Buffer, ...rest: [number, number, number, Done]): void => {
-    const [from, length, position, done] = rest;
-    if (typeof most !== 'number') done(most, bytes.length);
-    else done(null, fs.writeSync(fd, bytes, from, Math.min(length, most), position));
+  type WriteCallback = (error: Error | null, written: number) => void;
+  const write = (
+    fd: number,
+    bytes: Buffer,
+    ...rest: [number, number, number, WriteCallback]
+  ): void => {
+    const [offset, length, position, callback] = rest;
+    if (typeof bytesPerCallMax !== 'number') callback(bytesPerCallMax, bytes.length);
+    else
+      callback(null, fs.writeSync(fd, bytes, offset, Math.min(length, bytesPerCallMax), position));
   };
   replace(fs, 'write', () => write as never);
 
-  const writing = file.writeAt(Buffer.from('all of it'), 2);
+  const writePromise = file.writeAt(Buffer.from('all of it'), 2);
 
-  if (outcome !== 'written') await expect(writing).rejects.toThrow(outcome);
-  else await writing;
+  if (outcome !== 'written') await expect(writePromise).rejects.toThrow(outcome);
+  else await writePromise;
   expect(readFileSync(path, 'latin1')).toBe(outcome === 'written' ? '\0\0all of it' : '');
 });
 
 it('copies a file and reports whether it exists', async () => {
-  const [from, to] = ['from', 'to'].map((name) => join(temporaryFolder(), name)) as [
+  const [source, destination] = ['from', 'to'].map((name) => join(temporaryFolder(), name)) as [
     string,
     string,
   ];
-  writeFileSync(from, 'content');
-  expect(await realDiskFs.exists(to)).toBe(false);
+  writeFileSync(source, 'content');
+  expect(await realDiskFs.exists(destination)).toBe(false);
 
-  await realDiskFs.copy(from, to);
+  await realDiskFs.copy(source, destination);
 
-  expect(await realDiskFs.exists(to)).toBe(true);
-  expect(readFileSync(to, 'utf8')).toBe('content');
+  expect(await realDiskFs.exists(destination)).toBe(true);
+  expect(readFileSync(destination, 'utf8')).toBe('content');
 });

@@ -20,7 +20,7 @@ it.each([
   ['all', 0, [2, 4, 6, 7, 8, 9]],
   ['at least two', 1, [6, 8, 9]],
   ['three', 3, [4, 6, 8, 9]],
-])('retains %s committed snapshots when purging', async (_, maxSnapshots, kept) => {
+])('retains %s committed snapshots when purging', async (_, maxSnapshots, expectedIndexes) => {
   const { disk, storage } = await openNew({}, { maxSnapshots });
   await save(storage, [entries(1, 10, 1)], hard(1, 10));
   for (const index of [2, 4, 6]) await snapshot(storage, { index, term: 1 }, 'state');
@@ -33,7 +33,9 @@ it.each([
   await snapshot(storage, { index: 8, term: 1 }, 'state');
 
   const names = await disk.list(snapFolder);
-  expect(names.flatMap((name) => parseSnapshotName(name)?.index ?? []).sort()).toEqual(kept);
+  expect(names.flatMap((name) => parseSnapshotName(name)?.index ?? []).sort()).toEqual(
+    expectedIndexes,
+  );
 });
 
 it('reports a full disk and a failure to listeners that register later', async () => {
@@ -60,17 +62,17 @@ it('recreates the reserve only once there is space again', async () => {
   const clock = new ManualClock();
   const { storage } = await open(disk, { clock });
   await clock.advance(1_000);
-  const reserve = '/data/member/reserve';
-  expect(disk.has(reserve)).toBe(true);
-  await disk.remove(reserve);
+  const reservePath = '/data/member/reserve';
+  expect(disk.has(reservePath)).toBe(true);
+  await disk.remove(reservePath);
 
   storage.reportSpace('full');
   await clock.advance(2_000);
-  expect(disk.has(reserve)).toBe(false);
+  expect(disk.has(reservePath)).toBe(false);
 
   storage.reportSpace('ok');
   await storage.close();
-  expect(disk.has(reserve), 'recreated before close resolves').toBe(true);
+  expect(disk.has(reservePath), 'recreated before close resolves').toBe(true);
 });
 
 it('retains the last five segments even if snapshots cover them', async () => {
@@ -87,19 +89,19 @@ it('retains the last five segments even if snapshots cover them', async () => {
 it('releases the data directory after closing its files, and stops its timers', async () => {
   const disk = new MemoryDisk();
   await create(disk);
-  const before = await open(disk);
-  await save(before.storage, [entries(1, 1, 1)], hard(1));
-  await snapshot(before.storage, { index: 1, term: 1 }, 'state');
-  await before.storage.close();
+  const previous = await open(disk);
+  await save(previous.storage, [entries(1, 1, 1)], hard(1));
+  await snapshot(previous.storage, { index: 1, term: 1 }, 'state');
+  await previous.storage.close();
   const clock = new ManualClock();
-  const openAtRelease: number[] = [];
-  const release = (): void => void openAtRelease.push(disk.opened.size);
+  const openFilesAtRelease: number[] = [];
+  const release = (): void => void openFilesAtRelease.push(disk.opened.size);
   const { storage } = await openMember(options(disk, { clock }), release);
   await clock.advance(1_000);
 
   await storage.close();
 
-  expect(openAtRelease).toEqual([0]);
+  expect(openFilesAtRelease).toEqual([0]);
   expect(clock.pendingTimers).toBe(0);
 });
 

@@ -13,28 +13,28 @@ import { options } from '../support/members.js';
 import { replace } from '../support/replace.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-type Held = Awaited<ReturnType<typeof holdDataDir>>;
+type DirLock = Awaited<ReturnType<typeof holdDataDir>>;
 
-const inUse = { code: 'E_DATA_DIR_LOCKED' };
+const lockedError = { code: 'E_DATA_DIR_LOCKED' };
 
-async function hold(dataDir: string, more: Partial<DataDirOptions> = {}): Promise<Held> {
-  const held = await holdDataDir(options(realDiskFs, { dataDir, ...more }));
-  onTestFinished(() => held.release());
-  return held;
+async function acquire(dataDir: string, overrides: Partial<DataDirOptions> = {}): Promise<DirLock> {
+  const lock = await holdDataDir(options(realDiskFs, { dataDir, ...overrides }));
+  onTestFinished(() => lock.release());
+  return lock;
 }
 
 describe('locking a data directory', () => {
   it('allows one holder at a time, and ignores a repeated release', async () => {
     const dataDir = temporaryFolder();
-    const first = await hold(dataDir);
+    const first = await acquire(dataDir);
 
-    await expect(hold(dataDir)).rejects.toMatchObject(inUse);
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
     first.release();
     expect(readdirSync(dataDir)).toEqual([]);
-    await hold(dataDir);
+    await acquire(dataDir);
     first.release();
 
-    await expect(hold(dataDir)).rejects.toThrow(
+    await expect(acquire(dataDir)).rejects.toThrow(
       `the data directory ${dataDir} is in use by process ${process.pid}. Stop that process first`,
     );
   });
@@ -44,32 +44,32 @@ describe('locking a data directory', () => {
       const dataDir = temporaryFolder();
       await leaveDead(dataDir, `round${round}`);
 
-      const starts = await Promise.allSettled(Array.from({ length: 10 }, () => hold(dataDir)));
+      const results = await Promise.allSettled(Array.from({ length: 10 }, () => acquire(dataDir)));
 
-      const refused = starts.filter((start) => start.status === 'rejected');
-      expect(refused.map(({ reason }) => (reason as typeof inUse).code)).toEqual(
-        Array.from({ length: 9 }, () => inUse.code),
+      const rejected = results.filter((result) => result.status === 'rejected');
+      expect(rejected.map(({ reason }) => (reason as typeof lockedError).code)).toEqual(
+        Array.from({ length: 9 }, () => lockedError.code),
       );
     }
   });
 
   it('succeeds if another process was killed during a takeover', async () => {
     const dataDir = temporaryFolder();
-    const sign = await leaveDead(dataDir);
-    symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${sign}.next`));
+    const marker = await leaveDead(dataDir);
+    symlinkSync('.corral-lock.8.1.second.socket', join(dataDir, `${marker}.next`));
 
-    const held = await hold(dataDir);
-    held.release();
+    const lock = await acquire(dataDir);
+    lock.release();
 
     expect(readdirSync(dataDir)).toEqual([]);
   });
 
   it('uses a socket marker even if the path is too long for a socket address', async () => {
     const dataDir = join(temporaryFolder(), 'long'.repeat(30), 'name'.repeat(30));
-    const first = await hold(dataDir);
+    const first = await acquire(dataDir);
 
     expect(readdirSync(dataDir).some((name) => name.endsWith('.socket'))).toBe(true);
-    await expect(hold(dataDir)).rejects.toMatchObject(inUse);
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
     first.release();
 
     expect(readdirSync(dataDir)).toEqual([]);
@@ -77,74 +77,77 @@ describe('locking a data directory', () => {
 
   it('keeps a directory with a long path open only while its socket needs it', async () => {
     const dataDir = join(temporaryFolder(), 'long'.repeat(30));
-    const open = new Set<number>();
-    replace(fs, 'openSync', (original) => (...given) => {
-      const fd = original(...given);
-      if (given[0] === dataDir) open.add(fd);
+    const openFds = new Set<number>();
+    replace(fs, 'openSync', (original) => (...args) => {
+      const fd = original(...args);
+      if (args[0] === dataDir) openFds.add(fd);
       return fd;
     });
     replace(fs, 'closeSync', (original) => (fd) => {
       original(fd);
-      open.delete(fd);
+      openFds.delete(fd);
     });
-    const first = await hold(dataDir);
-    expect(open.size).toBe(1);
+    const first = await acquire(dataDir);
+    expect(openFds.size).toBe(1);
     first.release();
-    expect(open.size).toBe(0);
+    expect(openFds.size).toBe(0);
 
     withoutSockets();
-    await hold(dataDir);
+    await acquire(dataDir);
 
-    expect(open.size).toBe(0);
+    expect(openFds.size).toBe(0);
   });
 
   it('fails `confirm` once another process has taken over the WAL directory', async () => {
     withoutSockets();
-    const [one, two, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
-    const stopped = await hold(one, { walDir });
-    stopped.confirm();
+    const [firstDir, secondDir, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
+    const paused = await acquire(firstDir, { walDir });
+    paused.confirm();
     const clock = new ManualClock();
-    await passing(clock, hold(two, { walDir, clock }));
+    await passing(clock, acquire(secondDir, { walDir, clock }));
 
-    expect(() => stopped.confirm()).toThrow(
+    expect(() => paused.confirm()).toThrow(
       `no longer holds the lock on the data directory ${walDir}`,
     );
   });
 
   it('rejects a WAL directory that another member uses, and releases the data directory', async () => {
-    const [one, two, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
-    await hold(one, { walDir });
+    const [firstDir, secondDir, walDir] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
+    await acquire(firstDir, { walDir });
 
-    await expect(hold(two, { walDir })).rejects.toThrow(`${walDir} is in use by process`);
+    await expect(acquire(secondDir, { walDir })).rejects.toThrow(`${walDir} is in use by process`);
 
-    expect(readdirSync(two)).toEqual([]);
-    await hold(join(two, 'itself'), { walDir: join(two, 'itself') });
+    expect(readdirSync(secondDir)).toEqual([]);
+    await acquire(join(secondDir, 'itself'), { walDir: join(secondDir, 'itself') });
   });
 });
 
 describe('compatibility with older versions that only know the PID lock', () => {
   it('excludes an older member, and is excluded by one', async () => {
     const dataDir = temporaryFolder();
-    const older = lockDirectory(dataDir, process.pid);
+    const legacyLock = lockDirectory(dataDir, process.pid);
 
-    await expect(hold(dataDir)).rejects.toMatchObject(inUse);
-    older.release();
-    await hold(dataDir);
+    await expect(acquire(dataDir)).rejects.toMatchObject(lockedError);
+    legacyLock.release();
+    await acquire(dataDir);
 
-    expect(() => lockDirectory(dataDir, process.pid)).toThrow(expect.objectContaining(inUse));
+    expect(() => lockDirectory(dataDir, process.pid)).toThrow(expect.objectContaining(lockedError));
   });
 });
 
 describe('locking a data directory on a network file system', () => {
-  function asked(touches: boolean, logger = new RecordingLog()): Promise<Held> {
+  function acquireFromRemoteHolder(
+    sendsHeartbeat: boolean,
+    logger = new RecordingLog(),
+  ): Promise<DirLock> {
     const dataDir = temporaryFolder();
-    const sign = join(dataDir, '.corral-lock.7.1.far.beats');
-    writeFileSync(sign, '');
+    const marker = join(dataDir, '.corral-lock.7.1.far.beats');
+    writeFileSync(marker, '');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
     const clock = new ManualClock();
     let ms = 0;
-    return passing(clock, hold(dataDir, { clock, logger }), () => {
-      if (touches && ms === 5_000) utimesSync(sign, 1, 1);
+    return passing(clock, acquire(dataDir, { clock, logger }), () => {
+      if (sendsHeartbeat && ms === 5_000) utimesSync(marker, 1, 1);
       ms += 250;
     });
   }
@@ -152,7 +155,7 @@ describe('locking a data directory on a network file system', () => {
   it('is rejected while the holder still sends heartbeats', async () => {
     const log = new RecordingLog();
 
-    await expect(asked(true, log)).rejects.toThrow(
+    await expect(acquireFromRemoteHolder(true, log)).rejects.toThrow(
       'in use by process 7 in another container or on another machine',
     );
     expect(log.lines[0]?.message).toContain('waiting to see whether');
@@ -160,24 +163,24 @@ describe('locking a data directory on a network file system', () => {
 
   it('succeeds as soon as the holder’s liveness marker is removed', async () => {
     const dataDir = temporaryFolder();
-    const sign = join(dataDir, '.corral-lock.7.1.far.beats');
+    const marker = join(dataDir, '.corral-lock.7.1.far.beats');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
     const clock = new ManualClock();
-    const first = await hold(dataDir, { clock });
+    const first = await acquire(dataDir, { clock });
     first.release();
 
-    writeFileSync(sign, '');
+    writeFileSync(marker, '');
     symlinkSync('.corral-lock.7.1.far.beats', join(dataDir, '.corral-lock.holder'));
     const logger = new RecordingLog();
-    const second = hold(dataDir, { clock, logger });
+    const second = acquire(dataDir, { clock, logger });
     await expect.poll(() => logger.lines).toHaveLength(1);
-    rmSync(sign);
+    rmSync(marker);
     await clock.advance(250);
 
     await expect(second).resolves.toBeDefined();
   });
 
   it('succeeds after ten seconds without a heartbeat', async () => {
-    await expect(asked(false)).resolves.toBeDefined();
+    await expect(acquireFromRemoteHolder(false)).resolves.toBeDefined();
   });
 });

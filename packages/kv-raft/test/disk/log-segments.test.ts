@@ -17,7 +17,7 @@ import {
 } from '../support/members.js';
 import { lastIn, recordsIn, roomIn, segments } from '../support/segments.js';
 
-const few = { maxWals: 1, maxSnapshots: 2 };
+const lowRetention = { maxWals: 1, maxSnapshots: 2 };
 
 describe('WAL segments', () => {
   it('rolls over to new segments and recovers entries from all of them', async () => {
@@ -29,11 +29,11 @@ describe('WAL segments', () => {
     const { recovered } = await open(disk);
     expect((await segments(disk)).length).toBeGreaterThan(4);
     expect(recovered.entries.map(({ index }) => index)).toEqual(
-      entries(1, 40, 1).map((e) => e.index),
+      entries(1, 40, 1).map((logEntry) => logEntry.index),
     );
     // Only zeros followed the last record, so no torn tail was copied to a .broken file.
-    const others = (await disk.list(walFolder)).filter((name) => !name.endsWith('.wal'));
-    expect(others, 'only the preallocated next segment').toEqual(['next.tmp']);
+    const otherFiles = (await disk.list(walFolder)).filter((name) => !name.endsWith('.wal'));
+    expect(otherFiles, 'only the preallocated next segment').toEqual(['next.tmp']);
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(4096);
   });
 
@@ -58,8 +58,8 @@ describe('WAL segments', () => {
     await install(storage, { index: 40, term: 1 }, 'of the leader');
     await save(storage, [[entry(41, 1, 'x'.repeat(4000))]]);
 
-    const first = (await segments(disk)).map((name) => parseSegmentName(name)?.firstIndex);
-    expect(first).toEqual([1, 4, 5, 41]);
+    const firstIndexes = (await segments(disk)).map((name) => parseSegmentName(name)?.firstIndex);
+    expect(firstIndexes).toEqual([1, 4, 5, 41]);
   });
 
   it.each([
@@ -67,14 +67,14 @@ describe('WAL segments', () => {
     ['received', 20, install],
   ])(
     'repeats the vote and a %s snapshot’s marker in a new segment, so older ones can be purged',
-    async (_, index, take) => {
+    async (_, index, takeSnapshot) => {
       const disk = new MemoryDisk();
       await create(disk);
-      const first = await open(disk, few);
+      const first = await open(disk, lowRetention);
       await save(first.storage, [entries(1, 10, 3)], hard(3, 10, 'b2'));
       await first.storage.close();
-      const { storage } = await open(disk, few);
-      await take(storage, { index, term: 3 }, 'the one before');
+      const { storage } = await open(disk, lowRetention);
+      await takeSnapshot(storage, { index, term: 3 }, 'the one before');
       await save(storage, []);
       await save(storage, [[entry(index + 1, 3, 'y'.repeat(3_500))]]);
 
@@ -84,10 +84,10 @@ describe('WAL segments', () => {
       expect(await segments(disk)).toHaveLength(1);
       const hex = (index + 1).toString(16).padStart(16, '0');
       await disk.remove(`${snapFolder}/0000000000000003-${hex}.snap`);
-      const { recovered } = await open(disk, few);
+      const { recovered } = await open(disk, lowRetention);
       expect(snapshotText(recovered)).toBe('the one before');
       expect(recovered.hardState).toEqual(hard(3, index, 'b2'));
-      expect(recovered.entries.map((one) => one.index)).toEqual([index + 1]);
+      expect(recovered.entries.map((logEntry) => logEntry.index)).toEqual([index + 1]);
     },
   );
 
@@ -96,32 +96,35 @@ describe('WAL segments', () => {
     ['purges the oldest segment once the fallback snapshot does not need it', 1, -1, 1],
     ['keeps maxWals segments even if snapshots cover them', 9, 20, 1],
     ['keeps all segments if maxWals is 0', 0, 20, 0],
-  ])('%s', async (_, maxWals, behind, gone) => {
+  ])('%s', async (_, maxWals, indexOffset, purgedCount) => {
     const { disk, storage } = await openNew({}, { maxWals });
     for (let i = 1; i <= 60; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     const names = await segments(disk);
     expect(names).toHaveLength(10);
-    const second = parseSegmentName(names[1] ?? '')?.firstIndex ?? 0;
+    const secondSegmentIndex = parseSegmentName(names[1] ?? '')?.firstIndex ?? 0;
 
-    await snapshot(storage, { index: second + behind, term: 1 }, 'second newest');
+    await snapshot(storage, { index: secondSegmentIndex + indexOffset, term: 1 }, 'second newest');
     await snapshot(storage, { index: 60, term: 1 }, 'newest');
 
-    expect(await segments(disk)).toEqual(names.slice(gone));
+    expect(await segments(disk)).toEqual(names.slice(purgedCount));
   });
 
   it.each([
     ['first', 1],
     ['second', 4000],
-  ])('rolls over when the %s segment is one byte too small for a record', async (_, before) => {
-    const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
-    await save(storage, [[entry(1, 1, 'x'.repeat(before))]], hard(1));
-    await save(storage, [[entry(2, 1, '')]], hard(1));
-    const name = await lastIn(disk);
+  ])(
+    'rolls over when the %s segment is one byte too small for a record',
+    async (_, firstEntryBytes) => {
+      const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
+      await save(storage, [[entry(1, 1, 'x'.repeat(firstEntryBytes))]], hard(1));
+      await save(storage, [[entry(2, 1, '')]], hard(1));
+      const name = await lastIn(disk);
 
-    await save(storage, [[entry(3, 1, 'x'.repeat(roomIn(disk, name) + 1))]], hard(1));
+      await save(storage, [[entry(3, 1, 'x'.repeat(roomIn(disk, name) + 1))]], hard(1));
 
-    expect(await lastIn(disk)).not.toBe(name);
-  });
+      expect(await lastIn(disk)).not.toBe(name);
+    },
+  );
 
   it('does not start a new segment just for the closing record, and leaves no file open', async () => {
     const { disk, storage } = await openNew();
@@ -154,51 +157,51 @@ describe('a new segment on a full disk', () => {
   const kibibyte = 1024;
 
   /** Makes writes to the next segment fail with ENOSPC beyond `freeBytes`. */
-  function leave(disk: MemoryDisk, free: number): void {
+  function limitSegmentSpace(disk: MemoryDisk, freeBytes: number): void {
     let written = 0;
     disk.failWith('ENOSPC', ({ kind, path, bytes = 0 }) => {
       if (kind === 'create') written = 0;
       if (kind !== 'write' || !path.endsWith('next.tmp')) return false;
       written += bytes;
-      return written > free;
+      return written > freeBytes;
     });
   }
 
-  const large = [[entry(1, 1, 'x'.repeat(8 * kibibyte))]];
+  const largeBatch = [[entry(1, 1, 'x'.repeat(8 * kibibyte))]];
 
   it.each([
     [900, 512],
     [300, 256],
     [80, 64],
-  ])('with %i KiB free has a size of %i KiB', async (free, expected) => {
+  ])('with %i KiB free has a size of %i KiB', async (freeKib, expectedKib) => {
     const disk = new MemoryDisk();
     await create(disk);
-    const more = { segmentBytes: 1024 * kibibyte, reserveBytes: 512 * kibibyte };
-    const { storage } = await open(disk, more);
-    leave(disk, free * kibibyte);
+    const overrides = { segmentBytes: 1024 * kibibyte, reserveBytes: 512 * kibibyte };
+    const { storage } = await open(disk, overrides);
+    limitSegmentSpace(disk, freeKib * kibibyte);
 
-    await save(storage, large, hard(1));
+    await save(storage, largeBatch, hard(1));
 
-    expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(expected * kibibyte);
+    expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(expectedKib * kibibyte);
   });
 
   it.each([
     ['less than 64 KiB is free', 512],
     ['the reserve is disabled', 0],
-  ])('waits for the full size if %s', async (_when, reserve) => {
+  ])('waits for the full size if %s', async (_scenario, reserveKib) => {
     const disk = new MemoryDisk();
     await create(disk);
     const clock = new ManualClock();
-    const more = { segmentBytes: 1024 * kibibyte, reserveBytes: reserve * kibibyte, clock };
-    const { storage } = await open(disk, more);
-    leave(disk, 50 * kibibyte);
-    const saving = save(storage, large, hard(1));
+    const overrides = { segmentBytes: 1024 * kibibyte, reserveBytes: reserveKib * kibibyte, clock };
+    const { storage } = await open(disk, overrides);
+    limitSegmentSpace(disk, 50 * kibibyte);
+    const savePromise = save(storage, largeBatch, hard(1));
     await clock.advance(1_000);
     expect(await segments(disk)).toHaveLength(1);
 
     disk.intercept = () => undefined;
     await clock.advance(1_000);
-    await saving;
+    await savePromise;
 
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`)).toHaveLength(1024 * kibibyte);
   });

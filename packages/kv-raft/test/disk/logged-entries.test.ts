@@ -9,47 +9,52 @@ import { entries } from '../support/entries.js';
 it('matches a plain array under random overwrites and resets', () => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const prng = seededPrng(seed);
-    let base = prng.below(5);
-    const logged = new LoggedEntries(base);
-    let plain: Entry[] = [];
+    let baseIndex = prng.below(5);
+    const logged = new LoggedEntries(baseIndex);
+    let model: Entry[] = [];
     for (let term = 1; term <= 20; term += 1) {
       if (prng.below(10) === 0) {
-        base = logged.lastIndex + prng.below(5);
-        logged.restart(base);
-        plain = [];
+        baseIndex = logged.lastIndex + prng.below(5);
+        logged.restart(baseIndex);
+        model = [];
       }
-      const last = plain.at(-1)?.index ?? base;
-      const first = Math.max(1, last + 1 - prng.below(8));
-      const added = entries(first, first + prng.below(6), term);
+      const lastIndex = model.at(-1)?.index ?? baseIndex;
+      const firstIndex = Math.max(1, lastIndex + 1 - prng.below(8));
+      const added = entries(firstIndex, firstIndex + prng.below(6), term);
       logged.add(encodeEntries(added));
-      plain = [...plain.filter(({ index }) => index < first), ...added];
-      plain = plain.filter(({ index }) => index > base);
+      model = [...model.filter(({ index }) => index < firstIndex), ...added];
+      model = model.filter(({ index }) => index > baseIndex);
 
-      const from = base + prng.below(10) - 3;
-      expect(logged.lastIndex, `seed ${seed}`).toBe(plain.at(-1)?.index ?? base);
-      expect(logged.after(from), `seed ${seed}`).toEqual(plain.filter(({ index }) => index > from));
+      const afterIndex = baseIndex + prng.below(10) - 3;
+      expect(logged.lastIndex, `seed ${seed}`).toBe(model.at(-1)?.index ?? baseIndex);
+      expect(logged.after(afterIndex), `seed ${seed}`).toEqual(
+        model.filter(({ index }) => index > afterIndex),
+      );
     }
   }
 });
 
 it('returns all entries after an index, and earlier ones only within the limits', () => {
   const logged = new LoggedEntries(0);
-  const blocks = [1, 3, 5, 7, 9].map((first) => encodeEntries(entries(first, first + 1, 1)));
+  const blocks = [1, 3, 5, 7, 9].map((firstIndex) =>
+    encodeEntries(entries(firstIndex, firstIndex + 1, 1)),
+  );
   for (const block of blocks) logged.add(block);
   const bytesMax = 2 * (blocks[0]?.length ?? 0);
-  const firstOf = (limits: { entriesMax: number; bytesMax: number }): number | undefined =>
+  const firstIndexWith = (limits: { entriesMax: number; bytesMax: number }): number | undefined =>
     logged.after(8, limits)[0]?.index;
 
-  expect(firstOf({ entriesMax: 100, bytesMax: 1e6 })).toBe(1);
-  expect(firstOf({ entriesMax: 3, bytesMax: 1e6 })).toBe(6);
-  expect(firstOf({ entriesMax: 100, bytesMax })).toBe(5);
-  expect(firstOf({ entriesMax: 100, bytesMax: 0 })).toBe(9);
+  expect(firstIndexWith({ entriesMax: 100, bytesMax: 1e6 })).toBe(1);
+  expect(firstIndexWith({ entriesMax: 3, bytesMax: 1e6 })).toBe(6);
+  expect(firstIndexWith({ entriesMax: 100, bytesMax })).toBe(5);
+  expect(firstIndexWith({ entriesMax: 100, bytesMax: 0 })).toBe(9);
   expect(logged.after(8, { entriesMax: 0, bytesMax: 0 })).toEqual(entries(9, 10, 1));
 });
 
 it('omits entries that a conflict or a snapshot replaced', () => {
   const logged = new LoggedEntries(0);
-  for (const first of [1, 3, 5]) logged.add(encodeEntries(entries(first, first + 1, 1)));
+  for (const firstIndex of [1, 3, 5])
+    logged.add(encodeEntries(entries(firstIndex, firstIndex + 1, 1)));
 
   logged.add(encodeEntries(entries(2, 4, 2)));
   expect(logged.after(0)).toEqual([...entries(1, 1, 1), ...entries(2, 4, 2)]);
@@ -74,14 +79,14 @@ it('rejects a block that would leave a gap', () => {
 it.each([
   ['copies blocks out of a segment that is mostly unused', 10_000, false],
   ['keeps blocks as views into a segment that is mostly used', 100, true],
-])('%s', (_what, rest, isKept) => {
+])('%s', (_scenario, unusedBytes, isKept) => {
   const blocks = [entries(1, 3, 1), entries(4, 6, 1)].map(encodeEntries);
   const content = Buffer.concat(blocks);
-  const segment = Buffer.alloc(content.length + rest);
+  const segment = Buffer.alloc(content.length + unusedBytes);
   segment.set(content);
   const logged = new LoggedEntries(0);
-  let begin = 0;
-  for (const { length } of blocks) logged.add(segment.subarray(begin, (begin += length)));
+  let offset = 0;
+  for (const { length } of blocks) logged.add(segment.subarray(offset, (offset += length)));
 
   const [first] = logged.after(0);
 
@@ -90,13 +95,13 @@ it.each([
 
 it('decodes only the needed blocks, and caches them as the encoding of their entries', () => {
   const logged = new LoggedEntries(0);
-  const old = Buffer.from(encodeEntries(entries(1, 3, 1)));
-  for (const block of [old, encodeEntries(entries(4, 6, 1))]) logged.add(block);
-  old.fill(0xff);
+  const oldBlock = Buffer.from(encodeEntries(entries(1, 3, 1)));
+  for (const block of [oldBlock, encodeEntries(entries(4, 6, 1))]) logged.add(block);
+  oldBlock.fill(0xff);
 
-  const found = logged.after(3, { entriesMax: 0, bytesMax: 1e6 });
+  const result = logged.after(3, { entriesMax: 0, bytesMax: 1e6 });
 
-  expect(found).toEqual(entries(4, 6, 1));
+  expect(result).toEqual(entries(4, 6, 1));
   // The entry's data is a view into the cached block, after the block and entry headers (25 bytes).
-  expect(encodeEntries(found).byteOffset + 25).toBe(found[0]?.data.byteOffset);
+  expect(encodeEntries(result).byteOffset + 25).toBe(result[0]?.data.byteOffset);
 });

@@ -23,22 +23,22 @@ import { lastIn, recordsIn, roomIn, segments } from '../support/segments.js';
  * Creates a log of five acknowledged batches in one segment. An `unclean` log has no closing record
  * after the last batch.
  */
-async function smallLog(end: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk> {
+async function createSmallLog(shutdown: 'clean' | 'unclean' = 'clean'): Promise<MemoryDisk> {
   const { disk, storage } = await openNew({ entries: entries(1, 2, 1), hardState: hard(1, 2) });
   for (let i = 3; i <= 6; i += 1) await save(storage, [[entry(i, 1)]], hard(1, i - 1));
-  if (end === 'clean') await storage.close();
+  if (shutdown === 'clean') await storage.close();
   return disk.crash({ kind: 'process' });
 }
 
 /** Creates a log that spans several segments. */
-async function longLog(text = 'x'): Promise<MemoryDisk> {
+async function createLongLog(text = 'x'): Promise<MemoryDisk> {
   const { disk, storage } = await openNew();
   for (let i = 1; i <= 24; i += 1) await save(storage, [[entry(i, 1, text.repeat(500))]], hard(1));
   await storage.close();
   return disk.crash({ kind: 'process' });
 }
 
-function flip(disk: MemoryDisk, path: string, offset: number): void {
+function flipBit(disk: MemoryDisk, path: string, offset: number): void {
   const bytes = Buffer.from(disk.bytes(path));
   bytes.writeUInt8(bytes.readUInt8(offset) ^ 0x10, offset);
   disk.overwrite(path, bytes);
@@ -52,24 +52,24 @@ describe('a torn tail', () => {
     await save(first.storage, [[entry(3, 1)]], hard(1, 2));
     await save(first.storage, [[entry(4, 1, 'torn'.repeat(75))]], hard(1, 3));
     const [name] = await segments(disk);
-    const last = recordsIn(disk, name ?? '').at(-1);
-    const whole = Buffer.from(disk.bytes(last?.path ?? ''));
-    const { offset = 0, end = 0, path = '' } = last ?? {};
-    const tried: number[] = [];
+    const lastRecord = recordsIn(disk, name ?? '').at(-1);
+    const original = Buffer.from(disk.bytes(lastRecord?.path ?? ''));
+    const { offset = 0, end = 0, path = '' } = lastRecord ?? {};
+    const triedOffsets: number[] = [];
 
     // Try every offset at which the write could have stopped.
-    for (let cut = offset + 1; cut < end; cut += 1) {
-      const torn = disk.crash({ kind: 'process' });
-      const bytes = Buffer.from(whole).fill(0, cut);
+    for (let cutOffset = offset + 1; cutOffset < end; cutOffset += 1) {
+      const tornDisk = disk.crash({ kind: 'process' });
+      const bytes = Buffer.from(original).fill(0, cutOffset);
       // If the record itself ends in zeros, it is still complete.
-      if (bytes.equals(whole)) continue;
-      torn.overwrite(path, bytes);
-      const { recovered } = await open(torn);
-      expect(texts(recovered.entries), `cut at ${cut}`).toEqual(texts(entries(1, 3, 1)));
-      tried.push(cut);
+      if (bytes.equals(original)) continue;
+      tornDisk.overwrite(path, bytes);
+      const { recovered } = await open(tornDisk);
+      expect(texts(recovered.entries), `cut at ${cutOffset}`).toEqual(texts(entries(1, 3, 1)));
+      triedOffsets.push(cutOffset);
     }
 
-    expect(tried.length).toBeGreaterThan(300);
+    expect(triedOffsets.length).toBeGreaterThan(300);
   });
 
   it('is cleared whichever of its sectors reached the disk', async () => {
@@ -84,17 +84,17 @@ describe('a torn tail', () => {
     const sectors = Math.ceil(end / sectorBytes) - firstSector;
 
     // Try every proper subset of the record's sectors.
-    for (let arrived = 0; arrived < 2 ** sectors - 1; arrived += 1) {
+    for (let sectorMask = 0; sectorMask < 2 ** sectors - 1; sectorMask += 1) {
       const bytes = Buffer.from(before);
       for (let i = 0; i < sectors; i += 1) {
-        if ((arrived & (1 << i)) === 0) continue;
-        const at = (firstSector + i) * sectorBytes;
-        after.copy(bytes, at, at, at + sectorBytes);
+        if ((sectorMask & (1 << i)) === 0) continue;
+        const position = (firstSector + i) * sectorBytes;
+        after.copy(bytes, position, position, position + sectorBytes);
       }
-      const torn = disk.crash({ kind: 'process' });
-      torn.overwrite(path, bytes);
-      const { recovered } = await open(torn);
-      expect(texts(recovered.entries), `sectors ${arrived.toString(2)}`).toEqual([
+      const tornDisk = disk.crash({ kind: 'process' });
+      tornDisk.overwrite(path, bytes);
+      const { recovered } = await open(tornDisk);
+      expect(texts(recovered.entries), `sectors ${sectorMask.toString(2)}`).toEqual([
         '1.1 entry 1 of term 1',
       ]);
     }
@@ -106,21 +106,21 @@ describe('a torn tail', () => {
     const { disk, storage } = await openNew();
     await save(storage, [[entry(1, 1)]], hard(1));
     const { path, end } = recordsIn(disk, await lastIn(disk)).at(-1) ?? { path: '', end: 0 };
-    const torn = disk.crash({ kind: 'process' });
-    torn.bytes(path).fill(0xff, end, end + 3);
+    const tornDisk = disk.crash({ kind: 'process' });
+    tornDisk.bytes(path).fill(0xff, end, end + 3);
 
-    await open(torn);
+    await open(tornDisk);
 
-    expect([...torn.bytes(path).subarray(end, end + 4)]).toEqual([0, 0, 0, 0]);
-    expect(torn.opened.size, 'only the last segment is open').toBe(1);
+    expect([...tornDisk.bytes(path).subarray(end, end + 4)]).toEqual([0, 0, 0, 0]);
+    expect(tornDisk.opened.size, 'only the last segment is open').toBe(1);
   });
 
   it('is backed up, logged as a warning, and overwritten by later records', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const [name = ''] = await segments(disk);
     const { offset, path } = recordsIn(disk, name).at(-1) ?? { offset: 0, path: '' };
-    const torn = Buffer.from(disk.bytes(path)).fill(0, offset + 40);
-    disk.overwrite(path, torn);
+    const tornBytes = Buffer.from(disk.bytes(path)).fill(0, offset + 40);
+    disk.overwrite(path, tornBytes);
     const log = new RecordingLog();
 
     const { recovered, storage } = await open(disk, { logger: log });
@@ -130,24 +130,24 @@ describe('a torn tail', () => {
         .subarray(offset)
         .every((byte) => byte === 0),
     ).toBe(true);
-    const later = new RecordingLog();
-    await open(disk.crash({ kind: 'power' }), { logger: later });
-    expect(later.lines, 'the torn tail must not reappear').toEqual([]);
+    const secondLog = new RecordingLog();
+    await open(disk.crash({ kind: 'power' }), { logger: secondLog });
+    expect(secondLog.lines, 'the torn tail must not reappear').toEqual([]);
     await save(storage, [[entry(6, 2, 'written over')]], hard(2));
     await storage.close();
 
     const warning = log.lines.find(({ message }) => message.includes('incomplete record'));
-    const bytes = torn.findLastIndex((byte) => byte !== 0) + 1 - offset;
+    const bytes = tornBytes.findLastIndex((byte) => byte !== 0) + 1 - offset;
     expect(warning?.fields).toEqual({ path, offset, bytes, copy: `${path}.broken` });
-    expect(disk.bytes(`${path}.broken`).equals(torn)).toBe(true);
+    expect(disk.bytes(`${path}.broken`).equals(tornBytes)).toBe(true);
     expect(recovered.entries.at(-1)?.index).toBe(5);
-    const again = await open(disk.crash({ kind: 'power' }));
-    expect(texts(again.recovered.entries).at(-1)).toBe('6.2 written over');
+    const reopened = await open(disk.crash({ kind: 'power' }));
+    expect(texts(reopened.recovered.entries).at(-1)).toBe('6.2 written over');
   });
 });
 
 it('ignores a torn tail that reappears after the log has moved to the next segment', async () => {
-  const disk = await longLog();
+  const disk = await createLongLog();
   const [first = ''] = await segments(disk);
   const { end = 0, path = '' } = recordsIn(disk, first).at(-1) ?? {};
   const bytes = Buffer.from(disk.bytes(path));
@@ -164,31 +164,31 @@ describe('WAL corruption', () => {
   it('is detected by a later valid record, even if the term exceeds the sequence number', async () => {
     const { disk, storage } = await openNew();
     for (const i of [1, 2, 3]) await save(storage, [[entry(i, 90)]], hard(90));
-    const killed = disk.crash({ kind: 'process' });
-    const { path, offset } = recordsIn(killed, await lastIn(killed)).at(-2)!;
-    flip(killed, path, offset + 20);
+    const crashedDisk = disk.crash({ kind: 'process' });
+    const { path, offset } = recordsIn(crashedDisk, await lastIn(crashedDisk)).at(-2)!;
+    flipBit(crashedDisk, path, offset + 20);
 
-    await expect(open(killed)).rejects.toThrow('and a valid record follows');
+    await expect(open(crashedDisk)).rejects.toThrow('and a valid record follows');
   });
 
   it('is detected in a truncated file unless only zeros are missing', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const [name = ''] = await segments(disk);
     const { end, path } = recordsIn(disk, name).at(-1) ?? { end: 0, path: '' };
-    const whole = Buffer.from(disk.bytes(path));
-    const openCut = (size: number): ReturnType<typeof open> => {
-      const cut = disk.crash({ kind: 'process' });
-      cut.overwrite(path, whole.subarray(0, size));
-      return open(cut);
+    const original = Buffer.from(disk.bytes(path));
+    const openTruncated = (size: number): ReturnType<typeof open> => {
+      const truncatedDisk = disk.crash({ kind: 'process' });
+      truncatedDisk.overwrite(path, original.subarray(0, size));
+      return open(truncatedDisk);
     };
 
-    for (const size of [end + 5, whole.length - 1]) {
-      const { recovered } = await openCut(size);
+    for (const size of [end + 5, original.length - 1]) {
+      const { recovered } = await openTruncated(size);
       expect(recovered.entries.at(-1)?.index, `cut at ${size}`).toBe(6);
     }
 
     for (let size = end + 4; size >= 0; size -= 1) {
-      await expect(openCut(size), `cut at ${size}`).rejects.toMatchObject({
+      await expect(openTruncated(size), `cut at ${size}`).rejects.toMatchObject({
         code: 'E_WAL_DAMAGED',
       });
     }
@@ -199,81 +199,84 @@ describe('WAL corruption', () => {
     ['second', 4000],
   ])(
     'is detected if a full %s segment loses the last byte of its last record',
-    async (_, before) => {
+    async (_, firstEntryBytes) => {
       const { disk, storage } = await openNew({}, { segmentBytes: 8192 });
-      await save(storage, [[entry(1, 1, 'x'.repeat(before))]], hard(1));
+      await save(storage, [[entry(1, 1, 'x'.repeat(firstEntryBytes))]], hard(1));
       await save(storage, [[entry(2, 1)]], hard(1));
       await save(storage, [[entry(3, 1, '')]], hard(1));
       const name = await lastIn(disk);
       const path = `${walFolder}/${name}`;
       await save(storage, [[entry(4, 1, 'x'.repeat(roomIn(disk, name)))]], hard(1));
-      const whole = disk.bytes(path);
-      expect(recordsIn(disk, name).at(-1)?.end).toBe(whole.length);
+      const original = disk.bytes(path);
+      expect(recordsIn(disk, name).at(-1)?.end).toBe(original.length);
 
-      disk.overwrite(path, whole.subarray(0, -1));
+      disk.overwrite(path, original.subarray(0, -1));
 
       await expect(open(disk)).rejects.toThrow(
-        `it is truncated: its original size was ${whole.length} bytes`,
+        `it is truncated: its original size was ${original.length} bytes`,
       );
     },
   );
 
   it('is detected in any byte of a cleanly closed log, and prevents startup', async () => {
-    const disk = await smallLog('clean');
+    const disk = await createSmallLog('clean');
     const [name = ''] = await segments(disk);
     const records = recordsIn(disk, name).slice(0, -1);
     expect(records.length).toBe(5);
 
     for (const { path, offset, end } of records) {
-      for (let at = offset; at < end; at += 1) {
-        const flipped = disk.crash({ kind: 'process' });
-        flip(flipped, path, at);
-        const before = Buffer.from(flipped.bytes(path));
-        await expect(open(flipped), `byte ${at}`).rejects.toMatchObject({
+      for (let position = offset; position < end; position += 1) {
+        const corruptDisk = disk.crash({ kind: 'process' });
+        flipBit(corruptDisk, path, position);
+        const before = Buffer.from(corruptDisk.bytes(path));
+        await expect(open(corruptDisk), `byte ${position}`).rejects.toMatchObject({
           code: 'E_WAL_DAMAGED',
           details: { path, offset },
         });
-        expect(flipped.bytes(path).equals(before), 'the file is unchanged').toBe(true);
+        expect(corruptDisk.bytes(path).equals(before), 'the file is unchanged').toBe(true);
       }
     }
   });
 
   it('is reported with the file, offset, last readable entry and recovery advice', async () => {
-    const disk = await smallLog();
+    const disk = await createSmallLog();
     const [name = ''] = await segments(disk);
     const third = recordsIn(disk, name)[2];
-    flip(disk, third?.path ?? '', (third?.offset ?? 0) + 30);
+    flipBit(disk, third?.path ?? '', (third?.offset ?? 0) + 30);
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toThrow(
+    await expect(openPromise).rejects.toThrow(
       `${third?.path ?? ''} is damaged at offset ${third?.offset ?? 0}: the record there is damaged`,
     );
-    await expect(failure).rejects.toThrow(
+    await expect(openPromise).rejects.toThrow(
       'Entries up to 3 are readable; later entries that this member acknowledged may be lost, so it ' +
         'cannot start. Remove this member from the cluster, delete its data directory, and add ' +
         'it again',
     );
   });
 
-  it.each([1, 2, 3, 4])('in record %i is proven by the valid record after it', async (number) => {
-    const disk = await smallLog();
-    const [name = ''] = await segments(disk);
-    const places = recordsIn(disk, name);
-    const { path = '', offset = 0 } = places[number] ?? {};
-    flip(disk, path, offset + 30);
+  it.each([1, 2, 3, 4])(
+    'in record %i is proven by the valid record after it',
+    async (recordIndex) => {
+      const disk = await createSmallLog();
+      const [name = ''] = await segments(disk);
+      const records = recordsIn(disk, name);
+      const { path = '', offset = 0 } = records[recordIndex] ?? {};
+      flipBit(disk, path, offset + 30);
 
-    await expect(open(disk)).rejects.toThrow(
-      `damaged at offset ${offset}: the record there is damaged, and a valid record follows at offset ` +
-        `${places[number + 1]?.offset}.`,
-    );
-  });
+      await expect(open(disk)).rejects.toThrow(
+        `damaged at offset ${offset}: the record there is damaged, and a valid record follows at offset ` +
+          `${records[recordIndex + 1]?.offset}.`,
+      );
+    },
+  );
 
   it('in the last record of a killed member is treated as a torn tail', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const [name = ''] = await segments(disk);
     const last = recordsIn(disk, name).at(-1);
-    flip(disk, last?.path ?? '', (last?.end ?? 0) - 6);
+    flipBit(disk, last?.path ?? '', (last?.end ?? 0) - 6);
 
     const { recovered } = await open(disk);
 
@@ -281,10 +284,10 @@ describe('WAL corruption', () => {
   });
 
   it('in a segment before the last is never treated as a torn tail', async () => {
-    const disk = await longLog();
+    const disk = await createLongLog();
     const [first = ''] = await segments(disk);
     const last = recordsIn(disk, first).at(-1);
-    flip(disk, last?.path ?? '', (last?.end ?? 0) - 6);
+    flipBit(disk, last?.path ?? '', (last?.end ?? 0) - 6);
 
     await expect(open(disk)).rejects.toThrow(
       `${walFolder}/${first} is damaged at offset ${last?.offset}: the record there is damaged. Entries`,
@@ -294,13 +297,13 @@ describe('WAL corruption', () => {
   it('in the only record of a segment is never treated as a torn tail', async () => {
     const { disk } = await openNew({ entries: entries(1, 2, 1) });
     const [name = ''] = await segments(disk);
-    flip(disk, `${walFolder}/${name}`, 100);
+    flipBit(disk, `${walFolder}/${name}`, 100);
 
     await expect(open(disk)).rejects.toThrow('its first record is missing');
   });
 
   it('is reported for a missing segment', async () => {
-    const disk = await longLog();
+    const disk = await createLongLog();
     const names = await segments(disk);
     await disk.remove(`${walFolder}/${names[1] ?? ''}`);
 
@@ -310,7 +313,7 @@ describe('WAL corruption', () => {
   });
 
   it('is reported for a segment that was overwritten by another', async () => {
-    const disk = await longLog();
+    const disk = await createLongLog();
     const [first = '', second = ''] = await segments(disk);
     disk.overwrite(`${walFolder}/${second}`, disk.bytes(`${walFolder}/${first}`));
 
@@ -318,10 +321,10 @@ describe('WAL corruption', () => {
   });
 
   it('is reported for a segment from a different history of the log', async () => {
-    const disk = await longLog();
+    const disk = await createLongLog();
     const [, second = ''] = await segments(disk);
     const path = `${walFolder}/${second}`;
-    disk.overwrite(path, (await longLog('y')).bytes(path));
+    disk.overwrite(path, (await createLongLog('y')).bytes(path));
 
     await expect(open(disk)).rejects.toThrow(
       `${path} is damaged at offset 0: it does not continue the previous segment`,
@@ -329,7 +332,7 @@ describe('WAL corruption', () => {
   });
 
   it('is reported for a WAL directory without segments', async () => {
-    const disk = await smallLog();
+    const disk = await createSmallLog();
     for (const name of await segments(disk)) await disk.remove(`${walFolder}/${name}`);
 
     await expect(open(disk)).rejects.toThrow(`${walFolder} contains no log segment`);
@@ -340,60 +343,60 @@ describe('WAL corruption', () => {
     ['an absurd length', recordType.batch, 0xffff_fff0],
   ])(
     'is reported for a record with %s that is followed by a valid record',
-    async (_what, type, length) => {
-      const disk = await smallLog('clean');
+    async (_scenario, type, length) => {
+      const disk = await createSmallLog('clean');
       const [name = ''] = await segments(disk);
-      const place = recordsIn(disk, name)[3];
-      const bytes = Buffer.from(disk.bytes(place?.path ?? ''));
-      bytes.writeUInt32BE(length, place?.offset);
-      bytes.writeUInt8(type, (place?.offset ?? 0) + 4);
-      disk.overwrite(place?.path ?? '', bytes);
+      const record = recordsIn(disk, name)[3];
+      const bytes = Buffer.from(disk.bytes(record?.path ?? ''));
+      bytes.writeUInt32BE(length, record?.offset);
+      bytes.writeUInt8(type, (record?.offset ?? 0) + 4);
+      disk.overwrite(record?.path ?? '', bytes);
 
       await expect(open(disk)).rejects.toMatchObject({
         code: 'E_WAL_DAMAGED',
-        details: { offset: place?.offset },
+        details: { offset: record?.offset },
       });
     },
   );
 
   it('is reported for a well-formed record that breaks the checksum chain', async () => {
-    const disk = await smallLog('clean');
+    const disk = await createSmallLog('clean');
     const [name = ''] = await segments(disk);
     const records = recordsIn(disk, name);
     const [, second, third] = records;
     const path = `${walFolder}/${name}`;
     const bytes = disk.bytes(path);
     // Remove the second record, and shift the later ones into its place.
-    const shorter = Buffer.concat([
+    const shortened = Buffer.concat([
       bytes.subarray(0, second?.offset),
       bytes.subarray(third?.offset),
       Buffer.alloc((third?.offset ?? 0) - (second?.offset ?? 0)),
     ]);
-    disk.overwrite(path, shorter);
+    disk.overwrite(path, shortened);
 
     await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
   });
 
   it('is reported for a trailing record from a different history of the log', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const [name = ''] = await segments(disk);
     const path = `${walFolder}/${name}`;
     const end = recordsIn(disk, name).at(-1)?.end ?? 0;
     const bytes = Buffer.from(disk.bytes(path));
-    const foreign = encodeRecord(
+    const foreignRecord = encodeRecord(
       recordType.snapshotMarker,
       5,
       0xabcd,
       encodeMarker({ index: 1, term: 1 }),
     );
-    foreign.bytes.copy(bytes, end);
+    foreignRecord.bytes.copy(bytes, end);
     disk.overwrite(path, bytes);
 
     await expect(open(disk)).rejects.toThrow('does not continue the previous one');
   });
 
   it('is reported for a complete last record of an unknown type', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const [name = ''] = await segments(disk);
     const { path = '', offset = 0, end = 0 } = recordsIn(disk, name).at(-1) ?? {};
     const bytes = Buffer.from(disk.bytes(path));
@@ -410,7 +413,7 @@ describe('WAL corruption', () => {
   });
 
   it('is reported for a snapshot marker beyond the end of the log', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const { storage } = await open(disk);
 
     await storage.commitSnapshot({ index: 99, term: 1, voters: [] });
@@ -421,7 +424,7 @@ describe('WAL corruption', () => {
   });
 
   it('is reported for a decreasing term', async () => {
-    const disk = await smallLog('unclean');
+    const disk = await createSmallLog('unclean');
     const { storage } = await open(disk);
 
     await save(storage, [[entry(7, 1)]], hard(0));
@@ -440,19 +443,19 @@ describe('segment headers', () => {
     ],
     ['a newer format', 7, 'E_WAL_VERSION', 'has format 17; this server reads formats up to 3'],
     ['a corrupt member ID', 20, 'E_WAL_DAMAGED', 'the checksum of its header does not match'],
-  ])('rejects a header with %s', async (_what, offset, code, message) => {
-    const disk = await smallLog();
+  ])('rejects a header with %s', async (_scenario, offset, code, message) => {
+    const disk = await createSmallLog();
     const [name = ''] = await segments(disk);
-    flip(disk, `${walFolder}/${name}`, offset);
+    flipBit(disk, `${walFolder}/${name}`, offset);
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toMatchObject({ code });
-    await expect(failure).rejects.toThrow(message);
+    await expect(openPromise).rejects.toMatchObject({ code });
+    await expect(openPromise).rejects.toThrow(message);
   });
 
   it('rejects a truncated header', async () => {
-    const disk = await smallLog();
+    const disk = await createSmallLog();
     const path = `${walFolder}/${await lastIn(disk)}`;
     disk.overwrite(path, disk.bytes(path).subarray(0, 55));
 
@@ -460,40 +463,40 @@ describe('segment headers', () => {
   });
 
   it('identifies a log written by a real etcd, and does not advise deleting it', async () => {
-    const disk = await smallLog();
+    const disk = await createSmallLog();
     const [name = ''] = await segments(disk);
     const path = `${walFolder}/${name}`;
     disk.overwrite(path, Buffer.from(`040000000000008408041000${'00'.repeat(100)}`, 'hex'));
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toThrow(`${path} is not a Corral log`);
-    await expect(failure).rejects.toThrow('it was written by real etcd');
-    await expect(failure).rejects.toThrow('Copy the data directory before');
-    await expect(failure).rejects.not.toThrow('delete');
+    await expect(openPromise).rejects.toThrow(`${path} is not a Corral log`);
+    await expect(openPromise).rejects.toThrow('it was written by real etcd');
+    await expect(openPromise).rejects.toThrow('Copy the data directory before');
+    await expect(openPromise).rejects.not.toThrow('delete');
   });
 
   it.each([
     ['another member', { ...identity, memberId: 'b2' }],
     ['another cluster', { ...identity, clusterId: 'c2' }],
-  ])('rejects a segment that belongs to %s', async (_what, other) => {
-    const disk = await longLog();
+  ])('rejects a segment that belongs to %s', async (_scenario, otherIdentity) => {
+    const disk = await createLongLog();
     const path = `${walFolder}/${(await segments(disk))[1] ?? ''}`;
     const bytes = Buffer.from(disk.bytes(path));
-    encodeSegmentHead({ ...decodeSegmentHead(bytes, path), identity: other }).copy(bytes);
+    encodeSegmentHead({ ...decodeSegmentHead(bytes, path), identity: otherIdentity }).copy(bytes);
     disk.overwrite(path, bytes);
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
-    await expect(failure).rejects.toThrow(
-      `belongs to member ${other.memberId} of cluster ${other.clusterId}`,
+    await expect(openPromise).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
+    await expect(openPromise).rejects.toThrow(
+      `belongs to member ${otherIdentity.memberId} of cluster ${otherIdentity.clusterId}`,
     );
   });
 });
 
 describe('snapshots during recovery', () => {
-  async function twoSnapshots(): Promise<MemoryDisk> {
+  async function createTwoSnapshots(): Promise<MemoryDisk> {
     const { disk, storage } = await openNew();
     await save(storage, [entries(1, 10, 1)], hard(1, 10));
     await snapshot(storage, { index: 4, term: 1 }, 'state at four');
@@ -502,43 +505,43 @@ describe('snapshots during recovery', () => {
     return disk;
   }
 
-  const newest = `${snapFolder}/0000000000000001-0000000000000008.snap`;
+  const newestPath = `${snapFolder}/0000000000000001-0000000000000008.snap`;
 
   it('loads the newest committed snapshot', async () => {
-    const { recovered } = await open(await twoSnapshots());
+    const { recovered } = await open(await createTwoSnapshots());
 
     expect(recovered.snapshot?.meta).toEqual({ index: 8, term: 1, voters: ['a1'] });
     expect(snapshotText(recovered)).toBe('state at eight');
   });
 
   it('falls back to the previous snapshot if the newest is corrupt, and keeps the corrupt file', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     const log = new RecordingLog();
-    flip(disk, newest, disk.bytes(newest).length - 3);
+    flipBit(disk, newestPath, disk.bytes(newestPath).length - 3);
 
     const { recovered } = await open(disk, { logger: log });
 
     expect(snapshotText(recovered)).toBe('state at four');
     expect(recovered.entries.map(({ index }) => index)).toContain(5);
-    expect(disk.has(`${newest}.broken`)).toBe(true);
+    expect(disk.has(`${newestPath}.broken`)).toBe(true);
     expect(log.lines.map(({ message }) => message)).toContain(
       'a snapshot is damaged; trying the previous one',
     );
   });
 
   it('falls back to the previous snapshot if the newest has no metadata', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     const bytes = Buffer.from('CRLS0001\0\0\0\0\0\0\0\0\x03', 'latin1');
     bytes.writeUInt32BE(crc32(Buffer.from('CRLS0001\x03', 'latin1')), 12);
-    disk.overwrite(newest, bytes);
+    disk.overwrite(newestPath, bytes);
 
     expect(snapshotText((await open(disk)).recovered)).toBe('state at four');
-    expect(disk.has(newest), 'not renamed, because its checksums are valid').toBe(true);
+    expect(disk.has(newestPath), 'not renamed, because its checksums are valid').toBe(true);
   });
 
   describe('with a snapshot far into the log', () => {
     /** Creates a long log whose newest snapshot covers the entries up to `index`. */
-    async function long(index: number): Promise<MemoryDisk> {
+    async function createLongLogWithSnapshot(index: number): Promise<MemoryDisk> {
       const { disk, storage } = await openNew({}, { maxWals: 1 });
       for (let i = 1; i <= 60; i += 1) {
         await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1, i));
@@ -554,25 +557,25 @@ describe('snapshots during recovery', () => {
       ['at the end of a segment', -1],
     ])(
       'skips all but the last few covered segments if the snapshot is %s',
-      async (_where, behind) => {
-        const names = await segments(await long(55));
-        const seventh = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;
-        const disk = await long(seventh + behind);
+      async (_scenario, indexOffset) => {
+        const names = await segments(await createLongLogWithSnapshot(55));
+        const boundaryIndex = parseSegmentName(names[7] ?? '')?.firstIndex ?? 0;
+        const disk = await createLongLogWithSnapshot(boundaryIndex + indexOffset);
         const paths: string[] = [];
         disk.interceptRead = (path) => void paths.push(path);
 
         const { recovered } = await open(disk);
 
         expect(recovered.entries.at(-1)?.index).toBe(60);
-        const read = names.filter((name) => paths.includes(`${walFolder}/${name}`));
-        expect(read).toEqual(names.slice(3));
+        const segmentsRead = names.filter((name) => paths.includes(`${walFolder}/${name}`));
+        expect(segmentsRead).toEqual(names.slice(3));
       },
     );
 
     it('reads the whole log if the snapshot is corrupt', async () => {
-      const disk = await long(55);
+      const disk = await createLongLogWithSnapshot(55);
       const path = `${snapFolder}/0000000000000001-0000000000000037.snap`;
-      flip(disk, path, disk.bytes(path).length - 3);
+      flipBit(disk, path, disk.bytes(path).length - 3);
 
       const { recovered } = await open(disk);
 
@@ -583,7 +586,7 @@ describe('snapshots during recovery', () => {
   });
 
   it('reports the snapshot’s size and reads its chunks lazily', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
 
     const { recovered } = await open(disk);
     const paths: string[] = [];
@@ -591,24 +594,24 @@ describe('snapshots during recovery', () => {
 
     expect(recovered.snapshot?.bytes).toBe('state at eight'.length);
     expect(snapshotText(recovered)).toBe('state at eight');
-    expect(paths).toEqual([newest]);
+    expect(paths).toEqual([newestPath]);
   });
 
   it('does not treat a read error as a corrupt snapshot', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     disk.interceptRead = (path) => {
-      if (path === newest) throw systemError('EMFILE', { kind: 'create', path });
+      if (path === newestPath) throw systemError('EMFILE', { kind: 'create', path });
     };
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
-    await expect(failure).rejects.toThrow('EMFILE');
-    expect(disk.has(newest)).toBe(true);
+    await expect(openPromise).rejects.toMatchObject({ code: 'E_DATA_DIR_ACCESS' });
+    await expect(openPromise).rejects.toThrow('EMFILE');
+    expect(disk.has(newestPath)).toBe(true);
   });
 
   it('ignores a snapshot that has no marker in the log', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     const { storage } = await open(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });
     await writer.write(Buffer.from('never took effect'));
@@ -627,10 +630,12 @@ describe('snapshots during recovery', () => {
     await storage.close();
     for (const name of await disk.list(snapFolder)) await disk.remove(`${snapFolder}/${name}`);
 
-    const failure = open(disk);
+    const openPromise = open(disk);
 
-    await expect(failure).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
-    await expect(failure).rejects.toThrow('remove it from the cluster, delete its data directory');
+    await expect(openPromise).rejects.toMatchObject({ code: 'E_SNAPSHOT_MISSING' });
+    await expect(openPromise).rejects.toThrow(
+      'remove it from the cluster, delete its data directory',
+    );
   });
 
   it('fails if the log starts after the only remaining snapshot', async () => {
@@ -646,27 +651,35 @@ describe('snapshots during recovery', () => {
   });
 
   it('rejects a snapshot of another cluster and leaves it in place', async () => {
-    const disk = await twoSnapshots();
-    const other = { fs: disk, folder: '/', identity: { ...identity, clusterId: 'c2' }, token: '1' };
-    const writer = await createSnapshotFile({ ...other, meta: { index: 8, term: 1, voters: [] } });
+    const disk = await createTwoSnapshots();
+    const foreignOptions = {
+      fs: disk,
+      folder: '/',
+      identity: { ...identity, clusterId: 'c2' },
+      token: '1',
+    };
+    const writer = await createSnapshotFile({
+      ...foreignOptions,
+      meta: { index: 8, term: 1, voters: [] },
+    });
     await writer.finish();
-    await disk.rename(newest.replace(snapFolder, ''), newest);
+    await disk.rename(newestPath.replace(snapFolder, ''), newestPath);
 
     await expect(open(disk)).rejects.toMatchObject({ code: 'E_WAL_FOREIGN' });
 
-    expect(disk.has(newest)).toBe(true);
+    expect(disk.has(newestPath)).toBe(true);
   });
 
   it('does not purge the log for a snapshot that was received but never installed', async () => {
     const { disk, storage } = await openNew({}, { maxWals: 1 });
     for (let i = 1; i <= 30; i += 1) await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
     await snapshot(storage, { index: 3, term: 1 }, 'three');
-    const received = await storage.createSnapshot({ index: 20, term: 1, voters: ['a1'] });
-    await received.finish();
+    const receivedWriter = await storage.createSnapshot({ index: 20, term: 1, voters: ['a1'] });
+    await receivedWriter.finish();
     await snapshot(storage, { index: 25, term: 1 }, 'twenty-five');
     await storage.close();
     const path = `${snapFolder}/0000000000000001-0000000000000019.snap`;
-    flip(disk, path, disk.bytes(path).length - 3);
+    flipBit(disk, path, disk.bytes(path).length - 3);
 
     const { recovered } = await open(disk);
 
@@ -675,31 +688,33 @@ describe('snapshots during recovery', () => {
   });
 
   it('purges an old snapshot only after the marker of its replacement is durable', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     const { storage } = await open(disk, { maxSnapshots: 2 });
     disk.intercept = ({ kind, path }) => {
       if (kind === 'write' && path.endsWith('.wal')) throw new MachineStopped('stopped');
     };
-    const third = snapshot(storage, { index: 10, term: 1 }, 'state at ten');
-    await expect(third).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
+    const thirdSnapshot = snapshot(storage, { index: 10, term: 1 }, 'state at ten');
+    await expect(thirdSnapshot).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
 
-    const after = disk.crash({ kind: 'process' });
-    flip(after, newest, after.bytes(newest).length - 3);
-    const { recovered } = await open(after);
+    const crashedDisk = disk.crash({ kind: 'process' });
+    flipBit(crashedDisk, newestPath, crashedDisk.bytes(newestPath).length - 3);
+    const { recovered } = await open(crashedDisk);
 
     expect(snapshotText(recovered)).toBe('state at four');
   });
 
   it('removes snapshots that a crash left partially written', async () => {
-    const disk = await twoSnapshots();
+    const disk = await createTwoSnapshots();
     const { storage } = await open(disk);
     const writer = await storage.createSnapshot({ index: 9, term: 1, voters: ['a1'] });
     await writer.write(Buffer.from('half'));
 
     await open(disk.crash({ kind: 'process' }));
-    const after = disk.crash({ kind: 'process' });
-    await open(after);
+    const crashedDisk = disk.crash({ kind: 'process' });
+    await open(crashedDisk);
 
-    expect((await after.list(snapFolder)).filter((name) => name.endsWith('.tmp'))).toEqual([]);
+    expect((await crashedDisk.list(snapFolder)).filter((name) => name.endsWith('.tmp'))).toEqual(
+      [],
+    );
   });
 });

@@ -5,7 +5,7 @@ import { MemoryDisk } from '../support/memory-disk.js';
 
 const path = '/reserve';
 
-async function write(disk: MemoryDisk, name: string, content: Buffer): Promise<void> {
+async function writeFile(disk: MemoryDisk, name: string, content: Buffer): Promise<void> {
   const file = await disk.open(name, 'create');
   await file.writeAt(content, 0);
   await file.close();
@@ -13,13 +13,13 @@ async function write(disk: MemoryDisk, name: string, content: Buffer): Promise<v
 
 it('replaces crash leftovers with a reserve of random bytes, and syncs it before the rename', async () => {
   const disk = new MemoryDisk();
-  await write(disk, '/reserve.tmp', Buffer.from('left'));
+  await writeFile(disk, '/reserve.tmp', Buffer.from('left'));
 
   expect(await new Reserve(disk, '/', 4096).fill()).toBe(true);
 
-  const made = disk.bytes(path);
-  expect(made).toHaveLength(4096);
-  expect(new Set(made).size).toBeGreaterThan(100);
+  const content = disk.bytes(path);
+  expect(content).toHaveLength(4096);
+  expect(new Set(content).size).toBeGreaterThan(100);
   expect(disk.operations.slice(-3).map(({ kind }) => kind)).toEqual(['write', 'sync', 'rename']);
   expect(disk.opened.size).toBe(0);
 });
@@ -27,27 +27,27 @@ it('replaces crash leftovers with a reserve of random bytes, and syncs it before
 it.each([
   ['recreates a zero-filled reserve from an older version', Buffer.alloc(4096), false],
   ['keeps a reserve that is only partly zeros', Buffer.alloc(4096).fill(7, 0, 3), true],
-])('%s', async (_what, content, stays) => {
+])('%s', async (_scenario, content, isKept) => {
   const disk = new MemoryDisk();
-  await write(disk, path, content);
+  await writeFile(disk, path, content);
 
   expect(await new Reserve(disk, '/', 4096).fill()).toBe(true);
 
-  expect(disk.bytes(path).equals(content)).toBe(stays);
+  expect(disk.bytes(path).equals(content)).toBe(isKept);
   expect(disk.opened.size).toBe(0);
 });
 
 it.each([
   ['returns false and leaves no file', undefined],
   ['keeps the old reserve', Buffer.alloc(4096)],
-])('%s if there is no space for a new reserve', async (_what, old) => {
+])('%s if there is no space for a new reserve', async (_scenario, oldContent) => {
   const disk = new MemoryDisk();
-  if (old !== undefined) await write(disk, path, old);
+  if (oldContent !== undefined) await writeFile(disk, path, oldContent);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
-  expect(await new Reserve(disk, '/', 4096).fill()).toBe(old !== undefined);
+  expect(await new Reserve(disk, '/', 4096).fill()).toBe(oldContent !== undefined);
 
-  expect(await disk.list('/')).toEqual(old === undefined ? [] : ['reserve']);
+  expect(await disk.list('/')).toEqual(oldContent === undefined ? [] : ['reserve']);
 });
 
 it('creates no file for a reserve of 0 bytes', async () => {

@@ -4,7 +4,7 @@ import { MemoryDisk } from '../support/memory-disk.js';
 
 const path = `/wal/${SegmentPipeline.temporaryName}`;
 
-async function pipelineOn(disk: MemoryDisk, segmentBytes = 4096): Promise<SegmentPipeline> {
+async function createPipeline(disk: MemoryDisk, segmentBytes = 4096): Promise<SegmentPipeline> {
   await disk.makeDirectory('/wal');
   return new SegmentPipeline({
     fs: disk,
@@ -20,55 +20,58 @@ async function pipelineOn(disk: MemoryDisk, segmentBytes = 4096): Promise<Segmen
 it.each([
   ['there is space', 4096],
   ['the disk is full', 1024],
-])('does not overwrite a taken segment that has not been renamed yet, when %s', async (_, free) => {
-  const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk);
-  disk.failWith('ENOSPC', ({ kind, bytes = 0 }) => kind === 'write' && bytes > free);
-  const file = await pipeline.take(free);
-  await file?.writeAt(Buffer.from('mine'), 0);
+])(
+  'does not overwrite a taken segment that has not been renamed yet, when %s',
+  async (_, freeBytes) => {
+    const disk = new MemoryDisk();
+    const pipeline = await createPipeline(disk);
+    disk.failWith('ENOSPC', ({ kind, bytes = 0 }) => kind === 'write' && bytes > freeBytes);
+    const file = await pipeline.take(freeBytes);
+    await file?.writeAt(Buffer.from('mine'), 0);
 
-  await pipeline.look();
+    await pipeline.look();
 
-  expect(disk.bytes(path).subarray(0, 4).toString()).toBe('mine');
-});
+    expect(disk.bytes(path).subarray(0, 4).toString()).toBe('mine');
+  },
+);
 
 it('prepares one segment at a time if a space check overlaps a take on a full disk', async () => {
   const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk);
-  let looking: Promise<void> | undefined;
+  const pipeline = await createPipeline(disk);
+  let spaceCheck: Promise<void> | undefined;
   disk.failWith('ENOSPC', ({ kind, bytes = 0 }) => {
-    if (isTaking) looking ??= pipeline.look();
+    if (isTaking) spaceCheck ??= pipeline.look();
     return kind === 'write' && bytes > 1024;
   });
   let isTaking = false;
   await pipeline.look();
 
   isTaking = true;
-  const whole = await pipeline.take();
-  const small = await pipeline.take(1024);
-  await looking;
+  const fullSize = await pipeline.take();
+  const smallFile = await pipeline.take(1024);
+  await spaceCheck;
 
-  expect([whole, await small?.size()]).toEqual([undefined, 1024]);
+  expect([fullSize, await smallFile?.size()]).toEqual([undefined, 1024]);
 });
 
 it('prepares a segment on the first space check, and no other while it exists', async () => {
   const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk);
-  const before = disk.has(path);
+  const pipeline = await createPipeline(disk);
+  const existedBefore = disk.has(path);
 
   await pipeline.look();
   const { length } = disk.operations;
   await pipeline.look();
 
-  expect([before, disk.has(path)]).toEqual([false, true]);
+  expect([existedBefore, disk.has(path)]).toEqual([false, true]);
   expect(disk.operations).toHaveLength(length);
 });
 
 it('retries on the next space check after a take found no space', async () => {
   const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk);
+  const pipeline = await createPipeline(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
-  const none = await pipeline.take();
+  const noFile = await pipeline.take();
   const { length } = disk.operations;
   pipeline.beginFirst();
   await pipeline.close();
@@ -77,12 +80,12 @@ it('retries on the next space check after a take found no space', async () => {
   disk.intercept = () => undefined;
   await pipeline.look();
 
-  expect([none, disk.has(path)]).toEqual([undefined, true]);
+  expect([noFile, disk.has(path)]).toEqual([undefined, true]);
 });
 
 it.each([4096, 2_500_000])('durably prepares a segment of %i zero bytes', async (size) => {
   const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk, size);
+  const pipeline = await createPipeline(disk, size);
 
   await pipeline.look();
 
@@ -93,13 +96,13 @@ it.each([4096, 2_500_000])('durably prepares a segment of %i zero bytes', async 
 
 it('cleans up after a full disk, and retries', async () => {
   const disk = new MemoryDisk();
-  const pipeline = await pipelineOn(disk);
+  const pipeline = await createPipeline(disk);
   disk.failWith('ENOSPC', ({ kind }) => kind === 'sync');
 
   await pipeline.look();
-  const left = [disk.has(path), disk.opened.size];
+  const stateAfterFailure = [disk.has(path), disk.opened.size];
   disk.intercept = () => undefined;
   await pipeline.look();
 
-  expect([left, disk.has(path)]).toEqual([[false, 0], true]);
+  expect([stateAfterFailure, disk.has(path)]).toEqual([[false, 0], true]);
 });

@@ -15,26 +15,32 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 const identity = { clusterId: 'c1', memberId: 'a' };
 const meta = { index: 7, term: 2, voters: ['a'] };
 
-async function write(folder: string, chunks: readonly string[]): Promise<string> {
-  const writer = await createSnapshotFile({ fs: realDiskFs, folder, identity, meta, token: '1' });
+async function writeSnapshot(dir: string, chunks: readonly string[]): Promise<string> {
+  const writer = await createSnapshotFile({
+    fs: realDiskFs,
+    folder: dir,
+    identity,
+    meta,
+    token: '1',
+  });
   for (const chunk of chunks) await writer.write(Buffer.from(chunk));
   await writer.finish();
-  return join(folder, snapshotName(meta));
+  return join(dir, snapshotName(meta));
 }
 
-async function read(path: string, reader = identity): Promise<string[]> {
-  const parts: string[] = [];
-  for await (const part of readSnapshotFile(realDiskFs, path, reader)) {
-    parts.push('chunk' in part ? part.chunk.toString() : `index ${part.meta.index}`);
+async function readSnapshot(path: string, readerIdentity = identity): Promise<string[]> {
+  const items: string[] = [];
+  for await (const item of readSnapshotFile(realDiskFs, path, readerIdentity)) {
+    items.push('chunk' in item ? item.chunk.toString() : `index ${item.meta.index}`);
   }
-  return parts;
+  return items;
 }
 
 describe('snapshot files', () => {
   it('round-trips chunks, including an empty last one', async () => {
-    const path = await write(temporaryFolder(), ['first', 'second', '']);
+    const path = await writeSnapshot(temporaryFolder(), ['first', 'second', '']);
 
-    expect(await read(path)).toEqual(['index 7', 'first', 'second', '']);
+    expect(await readSnapshot(path)).toEqual(['index 7', 'first', 'second', '']);
   });
 
   it('round-trips chunks that are larger than the read buffer', async () => {
@@ -45,23 +51,29 @@ describe('snapshot files', () => {
       'z'.repeat(700_000),
       'end',
     ];
-    const path = await write(temporaryFolder(), chunks);
+    const path = await writeSnapshot(temporaryFolder(), chunks);
 
-    const [, ...found] = await read(path);
+    const [, ...readChunks] = await readSnapshot(path);
 
-    expect(found.map((chunk) => chunk.length)).toEqual(chunks.map((chunk) => chunk.length));
-    expect(found.join() === chunks.join()).toBe(true);
+    expect(readChunks.map((chunk) => chunk.length)).toEqual(chunks.map((chunk) => chunk.length));
+    expect(readChunks.join() === chunks.join()).toBe(true);
   });
 
   it('names the file by term and index, but only once it is complete', async () => {
-    const folder = temporaryFolder();
-    const writer = await createSnapshotFile({ fs: realDiskFs, folder, identity, meta, token: '4' });
+    const dir = temporaryFolder();
+    const writer = await createSnapshotFile({
+      fs: realDiskFs,
+      folder: dir,
+      identity,
+      meta,
+      token: '4',
+    });
     await writer.write(Buffer.from('half'));
 
-    expect(readdirSync(folder)).toEqual(['0000000000000002-0000000000000007.snap.4.tmp']);
+    expect(readdirSync(dir)).toEqual(['0000000000000002-0000000000000007.snap.4.tmp']);
 
     await writer.finish();
-    expect(readdirSync(folder)).toEqual(['0000000000000002-0000000000000007.snap']);
+    expect(readdirSync(dir)).toEqual(['0000000000000002-0000000000000007.snap']);
     expect(parseSnapshotName('0000000000000002-0000000000000007.snap')).toEqual({
       term: 2,
       index: 7,
@@ -70,48 +82,58 @@ describe('snapshot files', () => {
   });
 
   it('leaves no file behind when a snapshot is abandoned', async () => {
-    const folder = temporaryFolder();
-    const writer = await createSnapshotFile({ fs: realDiskFs, folder, identity, meta, token: '1' });
+    const dir = temporaryFolder();
+    const writer = await createSnapshotFile({
+      fs: realDiskFs,
+      folder: dir,
+      identity,
+      meta,
+      token: '1',
+    });
     await writer.write(Buffer.from('half'));
 
     await writer.abandon();
 
-    expect(readdirSync(folder)).toEqual([]);
+    expect(readdirSync(dir)).toEqual([]);
   });
 
   it('uses a running zlib CRC-32 over the whole file, as other versions expect', async () => {
-    const bytes = readFileSync(await write(temporaryFolder(), ['text', '']));
+    const bytes = readFileSync(await writeSnapshot(temporaryFolder(), ['text', '']));
     const covered: Buffer[] = [bytes.subarray(0, 8)];
-    const found: number[] = [];
-    for (let at = 8; at < bytes.length; at += 9 + bytes.readUInt32BE(at)) {
-      covered.push(bytes.subarray(at + 8, at + 9 + bytes.readUInt32BE(at)));
-      found.push(bytes.readUInt32BE(at + 4) - crc32(Buffer.concat(covered)));
+    const crcDifferences: number[] = [];
+    for (let offset = 8; offset < bytes.length; offset += 9 + bytes.readUInt32BE(offset)) {
+      covered.push(bytes.subarray(offset + 8, offset + 9 + bytes.readUInt32BE(offset)));
+      crcDifferences.push(bytes.readUInt32BE(offset + 4) - crc32(Buffer.concat(covered)));
     }
 
-    expect(found, 'metadata, two data chunks and the end chunk').toEqual([0, 0, 0, 0]);
+    expect(crcDifferences, 'metadata, two data chunks and the end chunk').toEqual([0, 0, 0, 0]);
   });
 
   it('rejects a file with any changed byte, or truncated at any offset', async () => {
-    const path = await write(temporaryFolder(), ['first', 'second']);
-    const whole = readFileSync(path);
+    const path = await writeSnapshot(temporaryFolder(), ['first', 'second']);
+    const original = readFileSync(path);
 
-    for (let at = 0; at < whole.length; at += 1) {
-      const flipped = Buffer.from(whole);
-      flipped.writeUInt8(flipped.readUInt8(at) ^ 0x04, at);
+    for (let offset = 0; offset < original.length; offset += 1) {
+      const flipped = Buffer.from(original);
+      flipped.writeUInt8(flipped.readUInt8(offset) ^ 0x04, offset);
       writeFileSync(path, flipped);
-      await expect(read(path), `byte ${at}`).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
-      writeFileSync(path, whole.subarray(0, at));
-      await expect(read(path), `cut at ${at}`).rejects.toMatchObject({ code: 'E_WAL_DAMAGED' });
+      await expect(readSnapshot(path), `byte ${offset}`).rejects.toMatchObject({
+        code: 'E_WAL_DAMAGED',
+      });
+      writeFileSync(path, original.subarray(0, offset));
+      await expect(readSnapshot(path), `cut at ${offset}`).rejects.toMatchObject({
+        code: 'E_WAL_DAMAGED',
+      });
     }
   });
 
   it('rejects an oversized chunk before allocating memory for it', async () => {
-    const path = await write(temporaryFolder(), ['first']);
+    const path = await writeSnapshot(temporaryFolder(), ['first']);
     const bytes = readFileSync(path);
     bytes.writeUInt32BE(2 ** 31, 8);
     writeFileSync(path, bytes);
 
-    await expect(read(path)).rejects.toThrow('a chunk of 2147483648 bytes is not allowed');
+    await expect(readSnapshot(path)).rejects.toThrow('a chunk of 2147483648 bytes is not allowed');
   });
 
   it('does not report an I/O error as a full disk', async () => {
@@ -123,15 +145,17 @@ describe('snapshot files', () => {
   });
 
   it('rejects a snapshot of another cluster, and one with the wrong file name', async () => {
-    const folder = temporaryFolder();
-    const path = await write(folder, ['first']);
-    const renamed = join(folder, snapshotName({ term: 2, index: 8 }));
+    const dir = temporaryFolder();
+    const path = await writeSnapshot(dir, ['first']);
+    const renamed = join(dir, snapshotName({ term: 2, index: 8 }));
     writeFileSync(renamed, readFileSync(path));
 
-    await expect(read(path, { ...identity, clusterId: 'c2' })).rejects.toMatchObject({
+    await expect(readSnapshot(path, { ...identity, clusterId: 'c2' })).rejects.toMatchObject({
       code: 'E_WAL_FOREIGN',
     });
-    await expect(read(renamed)).rejects.toThrow(`its original name was ${snapshotName(meta)}`);
+    await expect(readSnapshot(renamed)).rejects.toThrow(
+      `its original name was ${snapshotName(meta)}`,
+    );
   });
 
   it.each(['write', 'sync', 'create', 'rename'] as const)(
@@ -141,11 +165,11 @@ describe('snapshot files', () => {
       await disk.makeDirectory('/snap');
       disk.failWith('ENOSPC', (operation) => operation.kind === kind);
 
-      let isBegun = false;
-      const writing = (async () => {
+      let wasCreated = false;
+      const writePromise = (async () => {
         const options = { fs: disk, folder: '/snap', identity, meta, token: '1' };
         const writer = await createSnapshotFile(options);
-        isBegun = true;
+        wasCreated = true;
         try {
           await writer.finish();
         } catch (error) {
@@ -154,8 +178,8 @@ describe('snapshot files', () => {
         }
       })();
 
-      await expect(writing).rejects.toMatchObject({ code: 'E_NO_SPACE' });
-      expect(isBegun).toBe(kind === 'sync' || kind === 'rename');
+      await expect(writePromise).rejects.toMatchObject({ code: 'E_NO_SPACE' });
+      expect(wasCreated).toBe(kind === 'sync' || kind === 'rename');
       expect(disk.opened.size).toBe(0);
       expect(await disk.list('/snap')).toEqual([]);
     },

@@ -5,7 +5,11 @@ import { Reserve } from '../../src/disk/reserve.js';
 import { Space } from '../../src/disk/space.js';
 import { MemoryDisk, systemError } from '../support/memory-disk.js';
 
-function spaceOn(disk: MemoryDisk): { space: Space; clock: ManualClock; states: string[] } {
+function createSpaceManager(disk: MemoryDisk): {
+  space: Space;
+  clock: ManualClock;
+  states: string[];
+} {
   const [clock, states] = [new ManualClock(), [] as string[]];
   const onSpace = (state: string): void => void states.push(state);
   return {
@@ -15,29 +19,31 @@ function spaceOn(disk: MemoryDisk): { space: Space; clock: ManualClock; states: 
   };
 }
 
-const full = (): Promise<never> =>
+const failWithFullDisk = (): Promise<never> =>
   Promise.reject(systemError('ENOSPC', { kind: 'write', path: '/log' }));
 
 it('reports free space only once the reserve is refilled', async () => {
   const disk = new MemoryDisk();
-  const { space, states } = spaceOn(disk);
-  await expect(space.need('gives up', full)).rejects.toMatchObject({ code: 'E_NO_SPACE' });
+  const { space, states } = createSpaceManager(disk);
+  await expect(space.need('gives up', failWithFullDisk)).rejects.toMatchObject({
+    code: 'E_NO_SPACE',
+  });
   disk.failWith('ENOSPC', ({ kind }) => kind === 'write');
 
   await space.look();
-  const before = [...states];
+  const statesBefore = [...states];
   disk.intercept = () => undefined;
   await space.look();
 
-  expect([before, states]).toEqual([['full'], ['full', 'ok']]);
+  expect([statesBefore, states]).toEqual([['full'], ['full', 'ok']]);
 });
 
 it('refills the reserve only after a full disk, and not while a write waits for space', async () => {
   const disk = new MemoryDisk();
-  const { space, clock } = spaceOn(disk);
+  const { space, clock } = createSpaceManager(disk);
   await space.look();
-  let write = full as () => Promise<string>;
-  const waiting = space.need('waits', () => write());
+  let write = failWithFullDisk as () => Promise<string>;
+  const pendingWrite = space.need('waits', () => write());
   await clock.advance(1_000);
 
   await space.look();
@@ -45,7 +51,7 @@ it('refills the reserve only after a full disk, and not while a write waits for 
 
   write = () => Promise.resolve('written');
   await clock.advance(1_000);
-  expect(await waiting).toBe('written');
+  expect(await pendingWrite).toBe('written');
   await space.look();
   expect(disk.has('/reserve')).toBe(true);
 });

@@ -5,62 +5,63 @@ import { StateReader, beginStateSnapshot, hasSections } from '../../src/disk/sta
 
 const state = { index: 7, sessions: [[1, 2, 3, [4]]] } as const;
 
-function machine(...texts: readonly string[]): SnapshotInProgress {
-  const left = texts.map((text) => Buffer.from(text));
+function fakeMachineSnapshot(...texts: readonly string[]): SnapshotInProgress {
+  const remaining = texts.map((text) => Buffer.from(text));
   const next = (maxBytes: number): Uint8Array | undefined => {
     expect(maxBytes).toBe(100);
-    return left.shift();
+    return remaining.shift();
   };
   return { next, cancel: vi.fn<() => void>() };
 }
 
-function allOf(snapshot: SnapshotInProgress): Uint8Array[] {
+function drain(snapshot: SnapshotInProgress): Uint8Array[] {
   const chunks: Uint8Array[] = [];
-  for (let one = snapshot.next(100); one !== undefined; one = snapshot.next(100)) chunks.push(one);
+  for (let chunk = snapshot.next(100); chunk !== undefined; chunk = snapshot.next(100))
+    chunks.push(chunk);
   return chunks;
 }
 
-function texts(chunks: Iterable<Uint8Array>): string[] {
+function toStrings(chunks: Iterable<Uint8Array>): string[] {
   return Array.from(chunks, (chunk) => Buffer.from(chunk).toString());
 }
 
 describe('state snapshots', () => {
   it('uses format 1 for v2-only state, and allows empty chunks', () => {
-    const chunks = allOf(beginStateSnapshot(state, machine('a', '', 'b')));
+    const chunks = drain(beginStateSnapshot(state, fakeMachineSnapshot('a', '', 'b')));
     const reader = new StateReader(chunks);
 
     expect(hasSections(chunks[0]!)).toBe(false);
     expect(reader.head).toEqual({ format: 1, ...state });
-    expect(texts(reader.first())).toEqual(['a', '', 'b']);
+    expect(toStrings(reader.first())).toEqual(['a', '', 'b']);
     expect([...reader.rest()]).toEqual([]);
   });
 
   it('has one section per state machine, and skips unread chunks', () => {
-    const more = [
-      { tag: 'v3', source: machine('c', 'd', 'e') },
-      { tag: 'v2', source: machine('f') },
+    const extraSections = [
+      { tag: 'v3', source: fakeMachineSnapshot('c', 'd', 'e') },
+      { tag: 'v2', source: fakeMachineSnapshot('f') },
     ] as const;
-    const chunks = allOf(beginStateSnapshot(state, machine('a', 'b'), more));
+    const chunks = drain(beginStateSnapshot(state, fakeMachineSnapshot('a', 'b'), extraSections));
     const reader = new StateReader(chunks);
 
     expect(hasSections(chunks[0]!)).toBe(true);
     expect(reader.head).toEqual({ format: 2, ...state });
-    expect(texts(reader.first())).toEqual(['a', 'b']);
-    const begins: string[] = [];
-    for (const { tag, chunks: own } of reader.rest()) {
-      for (const chunk of own) {
-        begins.push(`${tag} ${Buffer.from(chunk).toString()}`);
+    expect(toStrings(reader.first())).toEqual(['a', 'b']);
+    const firstChunks: string[] = [];
+    for (const { tag, chunks: sectionChunks } of reader.rest()) {
+      for (const chunk of sectionChunks) {
+        firstChunks.push(`${tag} ${Buffer.from(chunk).toString()}`);
         break;
       }
     }
-    expect(begins).toEqual(['v3 c', 'v2 f']);
+    expect(firstChunks).toEqual(['v3 c', 'v2 f']);
   });
 
   it('cancels all unfinished sources when it is canceled', () => {
-    const sources = [machine(), machine('b'), machine('c')];
-    const [v2 = machine(), ...others] = sources;
-    const more = others.map((source) => ({ tag: 'v3', source }) as const);
-    const snapshot = beginStateSnapshot(state, v2, more);
+    const sources = [fakeMachineSnapshot(), fakeMachineSnapshot('b'), fakeMachineSnapshot('c')];
+    const [v2 = fakeMachineSnapshot(), ...otherSources] = sources;
+    const extraSections = otherSources.map((source) => ({ tag: 'v3', source }) as const);
+    const snapshot = beginStateSnapshot(state, v2, extraSections);
     // Read the header, the end of the v2 section, the next section's tag, and its chunk.
     for (let i = 0; i < 4; i += 1) snapshot.next(100);
 
@@ -85,7 +86,7 @@ describe('state snapshots', () => {
   ])('rejects a snapshot that %s', (_, chunks, message) => {
     const read = (): unknown => {
       const reader = new StateReader(chunks.map((chunk) => Buffer.from(chunk)));
-      return [texts(reader.first()), ...reader.rest()];
+      return [toStrings(reader.first()), ...reader.rest()];
     };
 
     expect(read).toThrow(message);

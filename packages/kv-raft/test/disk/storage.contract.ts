@@ -10,48 +10,52 @@ export type ContractStorage = {
   readonly again: () => Promise<{ readonly recovered: RecoveredState; readonly storage: Storage }>;
 };
 
-export type MakeStorage = (first: {
+export type StorageFactory = (initial: {
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
 }) => Promise<ContractStorage>;
 
-export function describeStorage(name: string, make: MakeStorage): void {
-  const first = { entries: entries(1, 3, 1), hardState: hard(1, 3) };
-  const batch = { hardState: undefined, installed: undefined };
+export function describeStorage(name: string, createStorage: StorageFactory): void {
+  const initial = { entries: entries(1, 3, 1), hardState: hard(1, 3) };
+  const emptyBatch = { hardState: undefined, installed: undefined };
 
   describe(`storage: ${name}`, () => {
     it('recovers the initial entries and everything that was saved', async () => {
-      const { storage, again } = await make(first);
+      const { storage, again: reopen } = await createStorage(initial);
 
-      await storage.save({ ...batch, runs: [entries(4, 5, 2)], hardState: hard(2, 3, 'b') });
-      await storage.save({ ...batch, runs: [entries(5, 6, 3)], hardState: hard(3, 4) });
+      await storage.save({ ...emptyBatch, runs: [entries(4, 5, 2)], hardState: hard(2, 3, 'b') });
+      await storage.save({ ...emptyBatch, runs: [entries(5, 6, 3)], hardState: hard(3, 4) });
 
-      const { recovered, storage: next } = await again();
+      const { recovered, storage: reopened } = await reopen();
       expect(texts(recovered.entries)).toEqual(
         texts([...entries(1, 3, 1), ...entries(4, 4, 2), ...entries(5, 6, 3)]),
       );
       expect(recovered.hardState).toEqual(hard(3, 4));
-      await next.close();
+      await reopened.close();
     });
 
     it('completes saves in call order', async () => {
-      const { storage, again } = await make(first);
-      const done: number[] = [];
+      const { storage, again: reopen } = await createStorage(initial);
+      const completed: number[] = [];
 
       await Promise.all(
         [4, 5, 6, 7].map(async (index) => {
-          await storage.save({ ...batch, runs: [entries(index, index, 1)], hardState: hard(1) });
-          done.push(index);
+          await storage.save({
+            ...emptyBatch,
+            runs: [entries(index, index, 1)],
+            hardState: hard(1),
+          });
+          completed.push(index);
         }),
       );
 
-      expect(done).toEqual([4, 5, 6, 7]);
+      expect(completed).toEqual([4, 5, 6, 7]);
       expect(storage.stats.lastSavedIndex).toBe(7);
-      expect((await again()).recovered.entries).toHaveLength(7);
+      expect((await reopen()).recovered.entries).toHaveLength(7);
     });
 
     it('recovers a committed local snapshot and the log after it', async () => {
-      const { storage, again } = await make(first);
+      const { storage, again: reopen } = await createStorage(initial);
       const meta = { index: 2, term: 1, voters: ['a1'] };
       const writer = await storage.createSnapshot(meta);
       await writer.write(Buffer.from('state '));
@@ -60,11 +64,11 @@ export function describeStorage(name: string, make: MakeStorage): void {
 
       await storage.commitSnapshot(meta);
 
-      const read: string[] = [];
+      const readChunks: string[] = [];
       for await (const chunk of storage.readSnapshot(meta))
-        read.push(Buffer.from(chunk).toString());
-      const { recovered } = await again();
-      expect(read.join('')).toBe('state of two');
+        readChunks.push(Buffer.from(chunk).toString());
+      const { recovered } = await reopen();
+      expect(readChunks.join('')).toBe('state of two');
       expect(recovered.snapshot?.meta).toEqual(meta);
       const chunks = Array.from(recovered.snapshot?.chunks ?? [], (chunk) => Buffer.from(chunk));
       expect(chunks.map(String)).toEqual(['state ', 'of two']);
@@ -72,7 +76,7 @@ export function describeStorage(name: string, make: MakeStorage): void {
     });
 
     it('ignores a snapshot that was abandoned or not committed', async () => {
-      const { storage, again } = await make(first);
+      const { storage, again: reopen } = await createStorage(initial);
       const abandoned = await storage.createSnapshot({ index: 2, term: 1, voters: ['a1'] });
       await abandoned.write(Buffer.from('half'));
 
@@ -80,24 +84,24 @@ export function describeStorage(name: string, make: MakeStorage): void {
       const finished = await storage.createSnapshot({ index: 3, term: 1, voters: ['a1'] });
       await finished.finish();
 
-      expect((await again()).recovered.snapshot).toBeUndefined();
+      expect((await reopen()).recovered.snapshot).toBeUndefined();
     });
 
     it('replaces the whole log with a snapshot from the leader', async () => {
-      const { storage, again } = await make(first);
+      const { storage, again: reopen } = await createStorage(initial);
       const meta = { index: 50, term: 4, voters: ['a1', 'b2'] };
       const writer = await storage.createSnapshot(meta);
       await writer.write(Buffer.from('of the leader'));
       await writer.finish();
 
       await storage.save({
-        ...batch,
+        ...emptyBatch,
         runs: [entries(51, 52, 4)],
         hardState: hard(4, 50),
         installed: meta,
       });
 
-      const { recovered } = await again();
+      const { recovered } = await reopen();
       expect(recovered.snapshot?.meta).toEqual(meta);
       expect(recovered.entries.map(({ index }) => index)).toEqual([51, 52]);
       expect(recovered.hardState).toEqual(hard(4, 50));

@@ -6,31 +6,31 @@ import { create, open, openNew } from '../support/members.js';
 import { MemoryStorage } from '../support/memory-storage.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-describeStorage('memory', (first) => {
-  const storage = new MemoryStorage(identity, first.entries, first.hardState);
+describeStorage('memory', (initial) => {
+  const storage = new MemoryStorage(identity, initial.entries, initial.hardState);
   return Promise.resolve({
     storage,
     again: () => Promise.resolve({ storage, recovered: storage.recover() }),
   });
 });
 
-describeStorage('files on a simulated disk, across a power failure', async (first) => {
-  const { disk, storage } = await openNew(first);
+describeStorage('files on a simulated disk, across a power failure', async (initial) => {
+  const { disk, storage } = await openNew(initial);
   return { storage, again: () => open(disk.crash({ kind: 'power' })) };
 });
 
-describeStorage('files', async (first) => {
+describeStorage('files', async (initial) => {
   const dataDir = temporaryFolder();
-  await create(realDiskFs, first, { dataDir });
+  await create(realDiskFs, initial, { dataDir });
   const { storage } = await open(realDiskFs, { dataDir });
   onTestFinished(() => storage.close());
   return {
     storage,
     async again() {
       await storage.close();
-      const next = await open(realDiskFs, { dataDir });
-      onTestFinished(() => next.storage.close());
-      return next;
+      const reopened = await open(realDiskFs, { dataDir });
+      onTestFinished(() => reopened.storage.close());
+      return reopened;
     },
   };
 });

@@ -11,19 +11,19 @@ import { hard, setEntry } from '../support/entries.js';
 import { MemoryDisk } from '../support/memory-disk.js';
 import { create, install, open, options, openNew, save } from '../support/members.js';
 
-const needs = 'needs-corral-0.2.0';
+const versionMarkerName = 'needs-corral-0.2.0';
 
-function addEntry(index: number): Entry {
+function v3Entry(index: number): Entry {
   const data = encodeRequest({ session: 7, sequence: index, low: 1 }, { kind: 'v3', ...add(1) });
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
 /** Returns the format of each segment, oldest first. */
-async function formats(disk: MemoryDisk): Promise<readonly number[]> {
-  const folder = `${options(disk).dataDir}/member/wal`;
-  const names = (await disk.list(folder)).filter((name) => name.endsWith('.wal')).sort();
+async function readSegmentFormats(disk: MemoryDisk): Promise<readonly number[]> {
+  const walDir = `${options(disk).dataDir}/member/wal`;
+  const names = (await disk.list(walDir)).filter((name) => name.endsWith('.wal')).sort();
   return Promise.all(
-    names.map(async (name) => (await disk.readFile(`${folder}/${name}`)).bytes.readUInt32BE(4)),
+    names.map(async (name) => (await disk.readFile(`${walDir}/${name}`)).bytes.readUInt32BE(4)),
   );
 }
 
@@ -33,44 +33,44 @@ describe('log format', () => {
     await create(disk);
     const first = await open(disk);
     await save(first.storage, [[setEntry(1, 'a', 'x')]], hard(1, 1));
-    expect(await formats(disk)).toEqual([1]);
+    expect(await readSegmentFormats(disk)).toEqual([1]);
 
-    await save(first.storage, [[setEntry(2, 'a', 'y'), addEntry(3)]], hard(1, 3));
+    await save(first.storage, [[setEntry(2, 'a', 'y'), v3Entry(3)]], hard(1, 3));
     await first.storage.close();
 
-    expect(await formats(disk)).toEqual([1, 2]);
-    const afterwards = disk.crash({ kind: 'power' });
-    expect(await afterwards.list(options(disk).dataDir)).toContain(needs);
+    expect(await readSegmentFormats(disk)).toEqual([1, 2]);
+    const crashedDisk = disk.crash({ kind: 'power' });
+    expect(await crashedDisk.list(options(disk).dataDir)).toContain(versionMarkerName);
     const second = await open(disk);
     expect(second.recovered.entries.map(({ index }) => index)).toEqual([1, 2, 3]);
-    await save(second.storage, [[addEntry(4)]], hard(1, 4));
-    expect(await formats(disk)).toEqual([1, 2]);
+    await save(second.storage, [[v3Entry(4)]], hard(1, 4));
+    expect(await readSegmentFormats(disk)).toEqual([1, 2]);
   });
 
   it('is raised after a restart, regardless of how many records the log has', async () => {
     const { disk, storage } = await openNew();
     for (const i of [1, 2, 3, 4]) await save(storage, [[setEntry(i, 'a', 'x')]], hard(1, i));
     await storage.close();
-    const again = await open(disk);
+    const reopened = await open(disk);
 
-    await save(again.storage, [[addEntry(5)]], hard(1, 5));
+    await save(reopened.storage, [[v3Entry(5)]], hard(1, 5));
 
-    expect(await formats(disk)).toEqual([1, 2]);
+    expect(await readSegmentFormats(disk)).toEqual([1, 2]);
   });
 
   it('is raised before a snapshot with v3 data is installed', async () => {
     const { disk, storage } = await openNew();
     const applier = new Applier(nobody, { v3: new Counter() });
-    applier.apply(addEntry(1));
+    applier.apply(v3Entry(1));
     const meta = { index: 1, term: 1, voters: ['a1'] };
     const writer = await storage.createSnapshot(meta);
     for (const chunk of snapshotOf(applier)) await writer.write(chunk);
     await writer.finish();
-    expect(await formats(disk)).toEqual([1]);
+    expect(await readSegmentFormats(disk)).toEqual([1]);
 
     await storage.save({ runs: [], hardState: hard(1, 1), installed: meta });
 
-    expect(await formats(disk)).toEqual([1, 2]);
+    expect(await readSegmentFormats(disk)).toEqual([1, 2]);
     expect((await open(disk)).recovered.snapshot?.meta).toEqual(meta);
   });
 
@@ -79,24 +79,24 @@ describe('log format', () => {
 
     await install(storage, { index: 1, term: 1 }, 'state');
 
-    expect(await formats(disk)).toEqual([1]);
+    expect(await readSegmentFormats(disk)).toEqual([1]);
   });
 
   it('is raised again before the first learner is added', async () => {
     const { disk, storage } = await openNew();
     const change = { kind: 'addLearner', node: 'b2', context: new Uint8Array(0) } as const;
     const learner = {
-      ...addEntry(2),
+      ...v3Entry(2),
       kind: 'membership',
       data: new Uint8Array(0),
       change,
     } as const;
-    await save(storage, [[addEntry(1)]], hard(1, 1));
+    await save(storage, [[v3Entry(1)]], hard(1, 1));
 
     await save(storage, [[learner]], hard(1, 2));
     await storage.close();
 
-    expect(await formats(disk)).toEqual([1, 2, 3]);
+    expect(await readSegmentFormats(disk)).toEqual([1, 2, 3]);
     expect((await open(disk)).recovered.entries.at(-1)?.change).toMatchObject({ node: 'b2' });
   });
 
@@ -109,7 +109,7 @@ describe('log format', () => {
 
     await storage.save({ runs: [], hardState: hard(1, 1), installed: meta });
 
-    expect(await formats(disk)).toEqual([1, 3]);
+    expect(await readSegmentFormats(disk)).toEqual([1, 3]);
     expect((await open(disk)).recovered.snapshot?.meta).toEqual(meta);
   });
 });

@@ -48,8 +48,8 @@ describe('WAL', () => {
 
     await save(storage, [[entry(1, 1)]], hard(1));
 
-    const own = disk.operations.filter(({ path }) => path.endsWith('.wal'));
-    expect(own.map(({ kind }) => kind)).toEqual(['write', 'sync']);
+    const walOperations = disk.operations.filter(({ path }) => path.endsWith('.wal'));
+    expect(walOperations.map(({ kind }) => kind)).toEqual(['write', 'sync']);
     await storage.close();
   });
 
@@ -67,17 +67,17 @@ describe('WAL', () => {
       snapshotFsyncs: new Durations([1], 'snapshot_syncs'),
     };
     const { storage } = await open(disk, { clock, metrics });
-    const begin = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
+    const startOffset = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
 
     await save(storage, [entries(1, 3, 1)], hard(1));
     await save(storage, [entries(4, 4, 1)], hard(1));
 
     expect(storage.stats).toEqual({ fsyncs: 2, lastFsyncMs: 7, lastSavedIndex: 4 });
     expect(metrics.walFsyncs.render()).toContain('syncs_sum 0.014');
-    const end = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
-    expect(metrics.walBytes.render()).toContain(`bytes ${end - begin}`);
-    const lasts: Readonly<Record<string, number>> = { write: 7, sync: 3 };
-    disk.intercept = ({ kind }) => void (now += lasts[kind] ?? 0);
+    const endOffset = recordsIn(disk, await lastIn(disk)).at(-1)?.end ?? 0;
+    expect(metrics.walBytes.render()).toContain(`bytes ${endOffset - startOffset}`);
+    const durationsMs: Readonly<Record<string, number>> = { write: 7, sync: 3 };
+    disk.intercept = ({ kind }) => void (now += durationsMs[kind] ?? 0);
     await snapshot(storage, { index: 4, term: 1 }, 'state');
     expect(metrics.snapshotSaves.render()).toContain('snapshots_sum 0.031');
     expect(metrics.snapshotFsyncs.render()).toContain('snapshot_syncs_sum 0.003');
@@ -85,16 +85,16 @@ describe('WAL', () => {
 
   it('recovers only the catch-up entries from before the last snapshot', async () => {
     const disk = new MemoryDisk();
-    const roomy = { segmentBytes: 4 * 1024 * 1024 };
-    await create(disk, {}, roomy);
-    const { storage } = await open(disk, roomy);
+    const largeSegments = { segmentBytes: 4 * 1024 * 1024 };
+    await create(disk, {}, largeSegments);
+    const { storage } = await open(disk, largeSegments);
     await save(storage, [entries(1, keptEntries + 300, 1)], hard(1, keptEntries + 300));
 
     await snapshot(storage, { index: keptEntries + 100, term: 1 }, 'first');
     await snapshot(storage, { index: keptEntries + 200, term: 1 }, 'second');
     await storage.close();
 
-    const { recovered } = await open(disk, roomy);
+    const { recovered } = await open(disk, largeSegments);
     expect(recovered.entries.map(({ index }) => index)).toEqual(
       entries(201, keptEntries + 300, 1).map(({ index }) => index),
     );
@@ -102,24 +102,24 @@ describe('WAL', () => {
 
   it('keeps enough entries to fall back to an older intact snapshot repeatedly', async () => {
     const disk = new MemoryDisk();
-    const roomy = { segmentBytes: 8 * 1024 * 1024 };
-    const damage = (index: number): void => {
+    const largeSegments = { segmentBytes: 8 * 1024 * 1024 };
+    const corruptSnapshot = (index: number): void => {
       const path = `${snapFolder}/0000000000000001-${index.toString(16).padStart(16, '0')}.snap`;
       disk.overwrite(path, Buffer.from(disk.bytes(path)).fill('?', 20, 21));
     };
-    await create(disk, {}, roomy);
-    const first = await open(disk, roomy);
+    await create(disk, {}, largeSegments);
+    const first = await open(disk, largeSegments);
     await save(first.storage, [entries(1, 12_000, 1)], hard(1, 12_000));
     await snapshot(first.storage, { index: 1_000, term: 1 }, 'one');
     await snapshot(first.storage, { index: 10_000, term: 1 }, 'two');
     await first.storage.close();
 
-    damage(10_000);
-    const second = await open(disk, roomy);
+    corruptSnapshot(10_000);
+    const second = await open(disk, largeSegments);
     await snapshot(second.storage, { index: 11_000, term: 1 }, 'three');
     await second.storage.close();
-    damage(11_000);
-    const third = await open(disk, roomy);
+    corruptSnapshot(11_000);
+    const third = await open(disk, largeSegments);
 
     expect(snapshotText(second.recovered)).toBe('one');
     expect(snapshotText(third.recovered)).toBe('one');
@@ -139,13 +139,13 @@ describe('WAL', () => {
     });
 
     // The next process sees the bytes in the page cache.
-    const next = disk.crash({ kind: 'process' });
-    const second = await open(next);
-    const { offset = 0, end = 0 } = recordsIn(next, await lastIn(next)).at(-1) ?? {};
-    const written = next.operations.find(({ kind }) => kind === 'write');
-    const afterPowerLoss = await open(next.crash({ kind: 'power' }));
+    const crashedDisk = disk.crash({ kind: 'process' });
+    const second = await open(crashedDisk);
+    const { offset = 0, end = 0 } = recordsIn(crashedDisk, await lastIn(crashedDisk)).at(-1) ?? {};
+    const firstWrite = crashedDisk.operations.find(({ kind }) => kind === 'write');
+    const afterPowerLoss = await open(crashedDisk.crash({ kind: 'power' }));
 
-    expect(written?.bytes).toBe(end - offset);
+    expect(firstWrite?.bytes).toBe(end - offset);
     expect(texts(second.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
     expect(texts(afterPowerLoss.recovered.entries)).toEqual(['1.1 entry 1 of term 1']);
   });
@@ -154,18 +154,18 @@ describe('WAL', () => {
 describe('WAL on a failing or full disk', () => {
   it('fails permanently at the first failed sync, without retrying', async () => {
     const { disk, storage } = await openNew();
-    let failing = 1;
+    let failuresLeft = 1;
     disk.intercept = ({ kind, path }) => {
-      if (kind === 'sync' && path.endsWith('.wal') && failing-- > 0) {
+      if (kind === 'sync' && path.endsWith('.wal') && failuresLeft-- > 0) {
         throw Object.assign(new Error('EIO: i/o error, fdatasync'), { code: 'EIO' });
       }
     };
 
     const first = save(storage, [[entry(1, 1)]], hard(1));
-    const behindIt = save(storage, [[entry(2, 1)]], hard(1));
+    const queued = save(storage, [[entry(2, 1)]], hard(1));
 
     await expect(first).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
-    await expect(behindIt).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
+    await expect(queued).rejects.toMatchObject({ code: 'E_STORAGE_FAILED' });
     disk.operations.length = 0;
     await expect(save(storage, [[entry(3, 1)]], hard(1))).rejects.toThrow(
       `writing the log in ${walFolder} failed: EIO: i/o error, fdatasync. The server is ` +
@@ -210,35 +210,35 @@ describe('WAL on a failing or full disk', () => {
     await create(disk);
     const clock = new ManualClock();
     const { storage } = await open(disk, { clock });
-    const reserve = `${dataDir}/member/reserve`;
+    const reservePath = `${dataDir}/member/reserve`;
     await clock.advance(1_000);
-    await expect.poll(() => disk.has(reserve)).toBe(true);
+    await expect.poll(() => disk.has(reservePath)).toBe(true);
     disk.failWith('ENOSPC', ({ kind, path }) => {
-      return kind === 'write' && path.endsWith('.wal') && (disk.has(reserve) || full);
+      return kind === 'write' && path.endsWith('.wal') && (disk.has(reservePath) || isFull);
     });
-    let full = false;
+    let isFull = false;
 
     await save(storage, [[entry(1, 1)]], hard(1));
-    full = true;
+    isFull = true;
 
-    expect(disk.has(reserve)).toBe(false);
-    const waiting = save(storage, [[entry(2, 1)]], hard(1));
+    expect(disk.has(reservePath)).toBe(false);
+    const pendingSave = save(storage, [[entry(2, 1)]], hard(1));
     await clock.advance(60_000);
     expect(storage.stats.lastSavedIndex).toBe(1);
-    full = false;
+    isFull = false;
     await clock.advance(1_000);
-    await waiting;
+    await pendingSave;
     expect(storage.stats.lastSavedIndex).toBe(2);
   });
 
   it('rejects a pending save if the disk is still full at shutdown', async () => {
     const { disk, storage } = await openNew();
     disk.failWith('EDQUOT', ({ kind }) => kind === 'write');
-    const waiting = expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('is full');
+    const pendingSave = expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('is full');
 
     await storage.close();
 
-    await waiting;
+    await pendingSave;
     disk.intercept = () => undefined;
     expect((await open(disk)).recovered.entries).toEqual([]);
   });
@@ -251,9 +251,9 @@ describe('WAL on a failing or full disk', () => {
     await save(first.storage, [[entry(1, 1)]], hard(1));
     await clock.advance(1_000);
     await first.storage.close();
-    const reserve = `${dataDir}/member/reserve`;
-    expect(disk.has(reserve)).toBe(true);
-    disk.failWith('ENOSPC', ({ kind }) => kind === 'write' && disk.has(reserve));
+    const reservePath = `${dataDir}/member/reserve`;
+    expect(disk.has(reservePath)).toBe(true);
+    disk.failWith('ENOSPC', ({ kind }) => kind === 'write' && disk.has(reservePath));
 
     const { recovered } = await open(disk);
 
@@ -263,17 +263,17 @@ describe('WAL on a failing or full disk', () => {
   it.each([
     ['a small first segment is nearly full', 8192],
     ['a full-size segment is nearly full', 4096],
-  ])('prepares the next segment as soon as %s', async (_when, segmentBytes) => {
+  ])('prepares the next segment as soon as %s', async (_scenario, segmentBytes) => {
     const { disk, storage } = await openNew({}, { segmentBytes });
-    const next = `${walFolder}/next.tmp`;
+    const nextSegmentPath = `${walFolder}/next.tmp`;
 
     await save(storage, [[entry(1, 1, 'x'.repeat(10))]], hard(1));
-    const before = disk.has(next);
-    for (let i = 2; !disk.has(next); i += 1) {
+    const wasPreparedEarly = disk.has(nextSegmentPath);
+    for (let i = 2; !disk.has(nextSegmentPath); i += 1) {
       await save(storage, [[entry(i, 1, 'x'.repeat(100))]], hard(1));
     }
 
-    expect(before).toBe(false);
+    expect(wasPreparedEarly).toBe(false);
     expect(await segments(disk)).toHaveLength(1);
   });
 
@@ -284,20 +284,20 @@ describe('WAL on a failing or full disk', () => {
     const clock = new ManualClock();
     const { storage } = await open(disk, { clock });
 
-    const told = new Promise<unknown>((resolve) => storage.onFailure(resolve));
+    const reportedFailure = new Promise<unknown>((resolve) => storage.onFailure(resolve));
     await clock.advance(1_000);
 
-    expect(await told).toMatchObject({ code: 'E_STORAGE_FAILED' });
+    expect(await reportedFailure).toMatchObject({ code: 'E_STORAGE_FAILED' });
     await expect(save(storage, [[entry(1, 1)]], hard(1))).rejects.toThrow('cannot prepare');
   });
 
   it('reports a full disk, fills the current segment, and then uses the reserve’s space', async () => {
     const disk = new MemoryDisk();
     await create(disk);
-    const reserve = '/data/member/reserve';
+    const reservePath = '/data/member/reserve';
     disk.failWith('ENOSPC', ({ kind, path, bytes = 0 }) => {
-      const isNext = kind === 'write' && path.endsWith('next.tmp');
-      return isNext && (disk.has(reserve) || bytes > 2048);
+      const isNextSegment = kind === 'write' && path.endsWith('next.tmp');
+      return isNextSegment && (disk.has(reservePath) || bytes > 2048);
     });
     const clock = new ManualClock();
     const { storage } = await open(disk, { clock });
@@ -311,7 +311,7 @@ describe('WAL on a failing or full disk', () => {
     }
 
     expect(states).toEqual(['full']);
-    expect(disk.has(reserve)).toBe(false);
+    expect(disk.has(reservePath)).toBe(false);
     expect(disk.bytes(`${walFolder}/${await lastIn(disk)}`).length).toBeLessThanOrEqual(2048);
   });
 
@@ -322,20 +322,20 @@ describe('WAL on a failing or full disk', () => {
     const clock = new ManualClock();
     const { storage } = await open(disk, { clock });
     const saved: number[] = [];
-    const filling = (async () => {
+    const saveLoop = (async () => {
       for (let i = 1; i < 30; i += 1) {
         await save(storage, [[entry(i, 1, 'x'.repeat(500))]], hard(1));
         saved.push(i);
       }
     })();
     await clock.advance(5_000);
-    const before = saved.length;
+    const savedWhileFull = saved.length;
 
     disk.intercept = () => undefined;
     await clock.advance(1_000);
-    await filling;
+    await saveLoop;
 
-    expect(before).toBeLessThan(10);
+    expect(savedWhileFull).toBeLessThan(10);
     const { recovered } = await open(disk.crash({ kind: 'power' }));
     expect(recovered.entries.map(({ index }) => index)).toEqual(saved);
   });
@@ -347,17 +347,19 @@ describe('WAL on a failing or full disk', () => {
     const { storage } = await open(disk, { clock });
     const states: string[] = [];
     storage.onSpace((state) => states.push(state));
-    let isFuller = false;
+    let isNearlyFull = false;
     disk.failWith('ENOSPC', ({ kind, path, bytes = 0 }) => {
-      const isWhole = bytes === 4096;
+      const isFullSize = bytes === 4096;
       return (
-        kind === 'write' && path.endsWith('next.tmp') && (isWhole || (isFuller && bytes < 2048))
+        kind === 'write' &&
+        path.endsWith('next.tmp') &&
+        (isFullSize || (isNearlyFull && bytes < 2048))
       );
     });
     await save(storage, [[entry(1, 1, 'larger than a segment'.repeat(500))]], hard(1));
-    isFuller = true;
-    const marked = snapshot(storage, { index: 1, term: 1 }, 'state');
-    await expect(marked).rejects.toMatchObject({ code: 'E_NO_SPACE' });
+    isNearlyFull = true;
+    const snapshotPromise = snapshot(storage, { index: 1, term: 1 }, 'state');
+    await expect(snapshotPromise).rejects.toMatchObject({ code: 'E_NO_SPACE' });
 
     disk.intercept = () => undefined;
     await clock.advance(5_000);

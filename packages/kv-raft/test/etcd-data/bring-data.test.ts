@@ -19,17 +19,20 @@ import { checksums, layFixture } from '../support/etcd-data.js';
 import { guarded, layRecorded, recordedOf } from '../support/etcd3-data.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
-const v3 = { keys: 2, leases: 1, users: 2, isGuarded: true };
+const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
+const v3Summary = { keys: 2, leases: 1, users: 2, isGuarded: true };
 
-function member(release = '3.5'): { readonly dataDir: string; readonly revision: number } {
+function createEtcdDataDir(release = '3.5'): {
+  readonly dataDir: string;
+  readonly revision: number;
+} {
   const dataDir = join(temporaryFolder(), 'default.etcd');
   return { dataDir, revision: layRecorded(release, dataDir).revision };
 }
 
 /** Returns a database as `etcdctl snapshot save` writes it, but without the hash. */
-function snapshot(): Buffer {
-  return readFileSync(join(member().dataDir, 'member/snap/db'));
+function readSnapshotBytes(): Buffer {
+  return readFileSync(join(createEtcdDataDir().dataDir, 'member/snap/db'));
 }
 
 describe('importData', () => {
@@ -39,9 +42,9 @@ describe('importData', () => {
     [
       'a renamed member directory',
       (dataDir: string) => {
-        const saved = join(temporaryFolder(), 'saved');
-        renameSync(join(dataDir, 'member'), saved);
-        return saved;
+        const renamedDir = join(temporaryFolder(), 'saved');
+        renameSync(join(dataDir, 'member'), renamedDir);
+        return renamedDir;
       },
     ],
     [
@@ -52,19 +55,26 @@ describe('importData', () => {
         return link;
       },
     ],
-  ])('imports %s without modifying it', async (_what, place) => {
-    const { dataDir, revision } = member('3.6');
-    const path = place(dataDir);
-    const files = checksums(path);
+  ])('imports %s without modifying it', async (_scenario, toSourcePath) => {
+    const { dataDir, revision } = createEtcdDataDir('3.6');
+    const path = toSourcePath(dataDir);
+    const checksumsBefore = checksums(path);
 
-    const { facts, writeTo } = await bringData(path, tools);
-    const copy = join(temporaryFolder(), 'copy');
-    await writeTo(copy);
-    const read = await readInitialData(copy, { skipsHash: false, ...tools });
+    const { facts, writeTo } = await bringData(path, deps);
+    const copyDir = join(temporaryFolder(), 'copy');
+    await writeTo(copyDir);
+    const imported = await readInitialData(copyDir, { skipsHash: false, ...deps });
 
-    expect(facts).toEqual({ origin: 'etcd 3.6', v3: { ...v3, revision }, alarmsLeftOut: [] });
-    expect(recordedOf(read.v3!)).toEqual({ ...layRecorded('3.6', temporaryFolder()), ...guarded });
-    expect(checksums(path)).toEqual(files);
+    expect(facts).toEqual({
+      origin: 'etcd 3.6',
+      v3: { ...v3Summary, revision },
+      alarmsLeftOut: [],
+    });
+    expect(recordedOf(imported.v3!)).toEqual({
+      ...layRecorded('3.6', temporaryFolder()),
+      ...guarded,
+    });
+    expect(checksums(path)).toEqual(checksumsBefore);
   });
 
   it.each([
@@ -74,20 +84,20 @@ describe('importData', () => {
       'gzipped with bbolt’s preallocated space',
       (bytes: Buffer) => gzipSync(Buffer.concat([bytes, Buffer.alloc(16 * 2 ** 20)])),
     ],
-  ])('imports a snapshot that is %s', async (_how, pack) => {
+  ])('imports a snapshot that is %s', async (_scenario, compress) => {
     const path = join(temporaryFolder(), 'backup');
-    writeFileSync(path, pack(snapshot()));
+    writeFileSync(path, compress(readSnapshotBytes()));
 
-    const { facts } = await bringData(path, tools);
+    const { facts } = await bringData(path, deps);
 
-    expect(facts).toMatchObject({ origin: 'etcd 3.5', v3 });
+    expect(facts).toMatchObject({ origin: 'etcd 3.5', v3: v3Summary });
   });
 
   it('imports v2 keys and users', async () => {
     const dataDir = temporaryFolder();
     layFixture(dataDir);
 
-    const { facts } = await bringData(dataDir, tools);
+    const { facts } = await bringData(dataDir, deps);
 
     expect(facts).toMatchObject({ origin: 'etcd 3.4', v2: { keys: 9, users: 2 } });
     expect(facts.v3).toBeUndefined();
@@ -95,15 +105,15 @@ describe('importData', () => {
 });
 
 describe('importData errors', () => {
-  const refusal = async (path: string): Promise<string> => {
-    const error: unknown = await bringData(path, tools).catch((thrown: unknown) => thrown);
+  const importError = async (path: string): Promise<string> => {
+    const error: unknown = await bringData(path, deps).catch((thrown: unknown) => thrown);
     const { code, message } = error as { code: string; message: string };
     return `${code} ${message.replaceAll(path, 'PATH')}`;
   };
   const tarHeader = Buffer.concat([Buffer.alloc(257), Buffer.from('ustar\0')]);
-  const zeros = (mebibytes: number): Buffer =>
+  const gzippedZeros = (mebibytes: number): Buffer =>
     Buffer.concat(Array<Buffer>(mebibytes).fill(gzipSync(Buffer.alloc(2 ** 20))));
-  const fileOf = (bytes: Buffer | string): string => {
+  const writeTempFile = (bytes: Buffer | string): string => {
     const path = join(temporaryFolder(), 'file');
     writeFileSync(path, bytes);
     return path;
@@ -111,8 +121,12 @@ describe('importData errors', () => {
 
   it.each([
     ['a missing path', () => join(temporaryFolder(), 'gone'), 'E_ETCD_MISSING PATH does not exist'],
-    ['an empty file', () => fileOf(''), 'E_ETCD_DAMAGED PATH is empty'],
-    ['a short text file', () => fileOf('k1=v1\n'), 'E_ETCD_MISSING PATH is not an etcd snapshot'],
+    ['an empty file', () => writeTempFile(''), 'E_ETCD_DAMAGED PATH is empty'],
+    [
+      'a short text file',
+      () => writeTempFile('k1=v1\n'),
+      'E_ETCD_MISSING PATH is not an etcd snapshot',
+    ],
     [
       'a symlink loop',
       () => {
@@ -124,41 +138,46 @@ describe('importData errors', () => {
     ],
     [
       'a file that is not a database',
-      () => fileOf('apiVersion: v1\n'.repeat(1_000)),
+      () => writeTempFile('apiVersion: v1\n'.repeat(1_000)),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it has no valid header.',
     ],
     [
       'a truncated snapshot',
-      () => fileOf(snapshot().subarray(0, 9_000)),
+      () => writeTempFile(readSnapshotBytes().subarray(0, 9_000)),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: it is truncated.',
     ],
     [
       'a truncated gzipped snapshot',
-      () => fileOf(gzipSync(snapshot()).subarray(0, 900)),
+      () => writeTempFile(gzipSync(readSnapshotBytes()).subarray(0, 900)),
       'E_ETCD_DAMAGED PATH cannot be decompressed: unexpected end of file',
     ],
     [
       'a gzip file of zeros, without reading to its corrupt end',
-      () => fileOf(zeros(8).subarray(0, -20)),
+      () => writeTempFile(gzippedZeros(8).subarray(0, -20)),
       'E_ETCD_MISSING PATH is not an etcd snapshot',
     ],
     [
       'a compressed archive, without reading to its corrupt end',
-      () => fileOf(Buffer.concat([gzipSync(tarHeader), zeros(8).subarray(0, -20)])),
+      () => writeTempFile(Buffer.concat([gzipSync(tarHeader), gzippedZeros(8).subarray(0, -20)])),
       'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
     [
       'a gzip file that continues far past its snapshot',
-      () => fileOf(Buffer.concat([gzipSync(snapshot()), zeros(70).subarray(0, -20)])),
+      () =>
+        writeTempFile(
+          Buffer.concat([gzipSync(readSnapshotBytes()), gzippedZeros(70).subarray(0, -20)]),
+        ),
       'E_ETCD_DAMAGED PATH decompresses to more than the limit of 66 MiB for a snapshot whose ' +
         'header declares 1 MiB or less',
     ],
     [
       'a gzip file whose damaged header declares a huge size',
       () => {
-        const start = Buffer.from(snapshot());
-        start.writeUInt8(1, 16 + 40 + 4);
-        return fileOf(Buffer.concat([gzipSync(start), zeros(8).subarray(0, -20)]));
+        const corruptSnapshot = Buffer.from(readSnapshotBytes());
+        corruptSnapshot.writeUInt8(1, 16 + 40 + 4);
+        return writeTempFile(
+          Buffer.concat([gzipSync(corruptSnapshot), gzippedZeros(8).subarray(0, -20)]),
+        );
       },
       'E_ETCD_MISSING PATH is not an etcd snapshot',
     ],
@@ -169,12 +188,12 @@ describe('importData errors', () => {
     ],
     [
       'a snapshot with a wrong hash',
-      () => fileOf(Buffer.concat([snapshot(), Buffer.alloc(32)])),
+      () => writeTempFile(Buffer.concat([readSnapshotBytes(), Buffer.alloc(32)])),
       'E_ETCD_DAMAGED Cannot read PATH as an etcd database: its SHA-256 checksum does not match.',
     ],
     [
       'an archive',
-      () => fileOf(gzipSync(tarHeader)),
+      () => writeTempFile(gzipSync(tarHeader)),
       'E_ETCD_MISSING PATH is a tar archive: extract it first',
     ],
     [
@@ -194,13 +213,13 @@ describe('importData errors', () => {
     ],
     [
       'the parent of a data directory',
-      () => join(member().dataDir, '..'),
+      () => join(createEtcdDataDir().dataDir, '..'),
       'E_ETCD_MISSING PATH contains the data directories of members: specify one of them',
     ],
     [
       'a member without its log',
       () => {
-        const { dataDir } = member();
+        const { dataDir } = createEtcdDataDir();
         rmSync(join(dataDir, 'member/wal'), { recursive: true });
         return dataDir;
       },
@@ -209,14 +228,14 @@ describe('importData errors', () => {
     [
       'a member with a damaged database',
       () => {
-        const { dataDir } = member();
-        cpSync(fileOf('x'.repeat(9_000)), join(dataDir, 'member/snap/db'));
+        const { dataDir } = createEtcdDataDir();
+        cpSync(writeTempFile('x'.repeat(9_000)), join(dataDir, 'member/snap/db'));
         return dataDir;
       },
       'E_ETCD_DAMAGED Cannot read PATH/member/snap/db as an etcd database: it has no valid ' +
         'header. Nothing was changed. Use the data directory of another member, or a backup',
     ],
-  ])('rejects %s', async (_what, make, text) => {
-    expect(await refusal(make())).toBe(text);
+  ])('rejects %s', async (_scenario, createSource, expected) => {
+    expect(await importError(createSource())).toBe(expected);
   });
 });

@@ -7,9 +7,9 @@ const mounts = [
   '69 22 0:40 / /data rw,relatime - btrfs /dev/loop0 rw,subvolid=5,subvol=/',
   '',
 ].join('\n');
-const fdinfo = (mount: number): string =>
-  `pos:\t0\nflags:\t02100001\nmnt_id:\t${mount}\nino:\t258\n`;
-const lock = (device: string): string => {
+const fdinfo = (mountId: number): string =>
+  `pos:\t0\nflags:\t02100001\nmnt_id:\t${mountId}\nino:\t258\n`;
+const procLocks = (device: string): string => {
   return `1: POSIX  ADVISORY  WRITE 7 00:17:9 0 EOF\n2: OFDLCK ADVISORY  WRITE -1 ${device}:258 0 EOF\n`;
 };
 
@@ -17,26 +17,26 @@ describe('isListedAsLocked', () => {
   it.each([
     [
       'finds a lock on an ordinary file system',
-      { dev: 0x811, fdinfo: fdinfo(22), locks: lock('08:11') },
+      { dev: 0x811, fdinfo: fdinfo(22), locks: procLocks('08:11') },
       true,
     ],
     [
       'finds a lock in a Btrfs subvolume',
-      { dev: 42, fdinfo: fdinfo(69), locks: lock('00:28') },
+      { dev: 42, fdinfo: fdinfo(69), locks: procLocks('00:28') },
       true,
     ],
     // This happens in a chroot.
     [
       'finds a lock if the mount is not visible',
-      { dev: 0x811, fdinfo: fdinfo(7), locks: lock('08:11') },
+      { dev: 0x811, fdinfo: fdinfo(7), locks: procLocks('08:11') },
       true,
     ],
     [
       'ignores a lock on another device',
-      { dev: 42, fdinfo: fdinfo(69), locks: lock('08:11') },
+      { dev: 42, fdinfo: fdinfo(69), locks: procLocks('08:11') },
       false,
     ],
-  ])('%s (case %#)', (_where, told, found) => {
-    expect(listsLock({ ...told, ino: 258, mounts })).toBe(found);
+  ])('%s (case %#)', (_scenario, lockInfo, expected) => {
+    expect(listsLock({ ...lockInfo, ino: 258, mounts })).toBe(expected);
   });
 });

@@ -22,57 +22,62 @@ import {
 import { etcdFound } from '../support/programs.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const programs = (process.env['CORRAL_TEST_ETCDS'] ?? '').split(':').filter(Boolean);
-if (programs.length === 0) {
+const etcdBinaries = (process.env['CORRAL_TEST_ETCDS'] ?? '').split(':').filter(Boolean);
+if (etcdBinaries.length === 0) {
   tellNotTested(
     'CORRAL_TEST_ETCDS is not set: etcd 3.5 and later are tested only with recorded data',
   );
 }
 
-describe.runIf(etcdFound || programs.length > 0)('a data directory written by Corral', () => {
-  it.each([...(etcdFound ? ['etcd'] : []), ...programs])('is served by %s', async (program) => {
-    const folder = temporaryFolder();
-    const served = layRecorded('3.6', join(folder, 'recorded'));
-    const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
-    const { v3 } = await readInitialData(join(folder, 'recorded'), tools);
+describe.runIf(etcdFound || etcdBinaries.length > 0)('a data directory written by Corral', () => {
+  it.each([...(etcdFound ? ['etcd'] : []), ...etcdBinaries])('is served by %s', async (program) => {
+    const dir = temporaryFolder();
+    const expected = layRecorded('3.6', join(dir, 'recorded'));
+    const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
+    const { v3 } = await readInitialData(join(dir, 'recorded'), options);
     const members = [{ name: 'default', peerUrls: ['http://localhost:2380'] }];
-    const dataDir = join(folder, 'default.etcd');
+    const dataDir = join(dir, 'default.etcd');
     await writeEtcdMember(dataDir, v3!, { own: 'default', members, token: 'new' });
 
-    const found: Recorded[] = [];
+    const responses: Recorded[] = [];
     const serve = (): Promise<string> =>
-      withEtcd(program, folder, { signal: 'SIGTERM' }, async (url) => {
-        found.push(await servedV3(url));
+      withEtcd(program, dir, { signal: 'SIGTERM' }, async (url) => {
+        responses.push(await servedV3(url));
       });
     await serve();
     // Start etcd again, on the files that its first run left.
     await serve();
 
-    expect(found).toEqual([served, served]);
+    expect(responses).toEqual([expected, expected]);
   });
 });
 
-describe.runIf(programs.length > 0)('a data directory written by a real etcd', () => {
-  describe.each(programs)('%s', (program) => {
+describe.runIf(etcdBinaries.length > 0)('a data directory written by a real etcd', () => {
+  describe.each(etcdBinaries)('%s', (program) => {
     it.each([
       ['SIGTERM', 'its database', []],
       ['SIGKILL', 'its log only', ['--backend-batch-interval', '1h']],
       ['SIGKILL', 'a snapshot and its log', ['--snapshot-count', '5']],
-    ] as const)('is readable after %s, with the data in %s', async (signal, _in, words) => {
-      let served: Recorded | undefined;
-      const dataDir = await withEtcd(program, temporaryFolder(), { signal, words }, async (url) => {
-        served = await fillV3(url);
-      });
-      const files = checksums(dataDir);
-      if (words[0] === '--snapshot-count' && process.env['UPDATE_GOLDENS'] === '1') {
-        recordFolder(lineOfRelease(program), dataDir, served!);
+    ] as const)('is readable after %s, with the data in %s', async (signal, _source, args) => {
+      let expected: Recorded | undefined;
+      const dataDir = await withEtcd(
+        program,
+        temporaryFolder(),
+        { signal, words: args },
+        async (url) => {
+          expected = await fillV3(url);
+        },
+      );
+      const checksumsBefore = checksums(dataDir);
+      if (args[0] === '--snapshot-count' && process.env['UPDATE_GOLDENS'] === '1') {
+        recordFolder(lineOfRelease(program), dataDir, expected!);
       }
 
-      const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
-      const { v3 } = await readInitialData(dataDir, tools);
+      const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
+      const { v3 } = await readInitialData(dataDir, options);
 
-      expect(recordedOf(v3!)).toEqual({ ...served, ...guarded });
-      expect(checksums(dataDir)).toEqual(files);
+      expect(recordedOf(v3!)).toEqual({ ...expected, ...guarded });
+      expect(checksums(dataDir)).toEqual(checksumsBefore);
     });
   });
 });

@@ -10,19 +10,19 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 it.each(recordedReleases)('reads the same data that a real etcd %s served', async (release) => {
   const dataDir = temporaryFolder();
-  const served = layRecorded(release, dataDir);
+  const expected = layRecorded(release, dataDir);
 
-  const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
-  const { v3 } = await readInitialData(dataDir, tools);
+  const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
+  const { v3 } = await readInitialData(dataDir, options);
 
-  expect(recordedOf(v3!)).toEqual({ ...served, ...guarded });
+  expect(recordedOf(v3!)).toEqual({ ...expected, ...guarded });
 });
 
 /**
  * Creates a data directory as etcd 3.8 eventually leaves it, with no .snap files and the start of
  * the log purged.
  */
-function withoutSnapFiles(clusterVersion: string): string {
+function createDirWithoutSnapFiles(clusterVersion: string): string {
   const dataDir = temporaryFolder();
   layRecorded('3.6', dataDir);
   const [snap, wal] = [join(dataDir, 'member/snap'), join(dataDir, 'member/wal')];
@@ -41,12 +41,14 @@ it.each([
   ['3.6.0', 'E_ETCD_DAMAGED', /a log file is missing .* or a backup$/],
 ])(
   'rejects a directory of cluster version %s without .snap files with %s',
-  async (version, code, text) => {
-    const tools = { skipsHash: false, clock: systemClock, logger: silentLogger };
+  async (version, code, messagePattern) => {
+    const options = { skipsHash: false, clock: systemClock, logger: silentLogger };
 
-    await expect(readInitialData(withoutSnapFiles(version), tools)).rejects.toMatchObject({
+    await expect(
+      readInitialData(createDirWithoutSnapFiles(version), options),
+    ).rejects.toMatchObject({
       code,
-      message: expect.stringMatching(text) as string,
+      message: expect.stringMatching(messagePattern) as string,
     });
   },
 );

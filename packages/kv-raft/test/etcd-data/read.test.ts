@@ -24,19 +24,23 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 
 const memberId = 0xb8fc_9da1_2462_0778n;
 
-const added = { type: 1, data: memberChange(0, memberId, 'http://127.0.0.1:2380') };
+const addMemberEntry = { type: 1, data: memberChange(0, memberId, 'http://127.0.0.1:2380') };
 
-function put(key: string, value: string, more: Partial<V2Request> = {}): { data: Buffer } {
-  return { data: v2Request({ method: 'PUT', path: `/1/${key}`, value, ...more }) };
+function putEntry(
+  key: string,
+  value: string,
+  overrides: Partial<V2Request> = {},
+): { data: Buffer } {
+  return { data: v2Request({ method: 'PUT', path: `/1/${key}`, value, ...overrides }) };
 }
 
-function log(version: 2 | 3 = 3): EtcdLogWriter {
+function createLog(version: 2 | 3 = 3): EtcdLogWriter {
   const writer = new EtcdLogWriter({ memberId, version });
-  writer.entries([added, { data: Buffer.alloc(0) }]);
+  writer.entries([addMemberEntry, { data: Buffer.alloc(0) }]);
   return writer;
 }
 
-async function read(writer: EtcdLogWriter, snapshots = {}): Promise<EtcdData> {
+async function writeAndRead(writer: EtcdLogWriter, snapshots = {}): Promise<EtcdData> {
   const dataDir = temporaryFolder();
   writer.write(dataDir, snapshots);
   return readEtcdData({ dataDir }, new RecordingLog());
@@ -50,29 +54,29 @@ function emptyDatabase(): Buffer {
   ]);
 }
 
-function keyOf(key: string, revision: number) {
-  const numbers = { createRevision: revision, modRevision: revision, version: 1, lease: 0n };
-  return { key, value: '', ...numbers };
+function keyValue(key: string, revision: number) {
+  const revisionFields = { createRevision: revision, modRevision: revision, version: 1, lease: 0n };
+  return { key, value: '', ...revisionFields };
 }
 
-const never = '0001-01-01T00:00:00Z';
-const emptyFolder = {
+const zeroTime = '0001-01-01T00:00:00Z';
+const emptyRootNode = {
   Path: '/',
   CreatedIndex: 0,
   ModifiedIndex: 0,
-  ExpireTime: never,
+  ExpireTime: zeroTime,
   Value: '',
   Children: {},
 };
 
 /** Lists the keys under "/1" with their values, created indexes and modified indexes. */
-function keys({ state }: EtcdData): readonly string[] {
-  const found = state.store.get('/1', { recursive: true, sorted: true });
+function listKeys({ state }: EtcdData): readonly string[] {
+  const result = state.store.get('/1', { recursive: true, sorted: true });
   const walk = (nodes: readonly NonNullable<typeof root>[]): string[] =>
-    nodes.flatMap(({ key, value = '/', createdIndex, modifiedIndex, nodes: below = [] }) => {
-      return [`${key.slice(2)}=${value} ${createdIndex} ${modifiedIndex}`, ...walk(below)];
+    nodes.flatMap(({ key, value = '/', createdIndex, modifiedIndex, nodes: children = [] }) => {
+      return [`${key.slice(2)}=${value} ${createdIndex} ${modifiedIndex}`, ...walk(children)];
     });
-  const root = found.ok ? found.event.node : undefined;
+  const root = result.ok ? result.event.node : undefined;
   return walk(root?.nodes ?? []);
 }
 
@@ -87,15 +91,15 @@ describe('extendCrc32c', () => {
 
 describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
   it('produces the same keys as etcd', async () => {
-    const writer = log(version);
+    const writer = createLog(version);
     writer.entries([
-      put('a', 'one'),
-      put('a', 'two', { prevExist: true }),
-      put('a', 'three', { prevValue: 'nothing' }),
-      put('a', 'four', { prevIndex: 3 }),
-      put('a', 'five', { prevExist: false }),
-      put('dir', '', { dir: true }),
-      put('dir/x', 'x'),
+      putEntry('a', 'one'),
+      putEntry('a', 'two', { prevExist: true }),
+      putEntry('a', 'three', { prevValue: 'nothing' }),
+      putEntry('a', 'four', { prevIndex: 3 }),
+      putEntry('a', 'five', { prevExist: false }),
+      putEntry('dir', '', { dir: true }),
+      putEntry('dir/x', 'x'),
     ]);
     writer.cut();
     writer.entries([
@@ -104,16 +108,16 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
       // A v2 request in etcd 3's wrapper.
       { data: message({ 1: 7, 2: v2Request({ method: 'PUT', path: '/1/w', value: 'w' }) }) },
       { data: message({ 100: message({ 1: 7 }), 4: message({ 1: 'v3', 2: 'x' }) }) },
-      put('soon', 's', { expiration: 5_000 }),
-      put('late', 'l', { expiration: 9_000 }),
+      putEntry('soon', 's', { expiration: 5_000 }),
+      putEntry('late', 'l', { expiration: 9_000 }),
       { data: v2Request({ method: 'SYNC', time: 6_000 }) },
       { data: v2Request({ method: 'DELETE', path: '/1/dir', recursive: true }) },
       { data: v2Request({ method: 'DELETE', path: '/1/w', prevValue: 'other' }) },
     ]);
 
-    const data = await read(writer);
+    const data = await writeAndRead(writer);
 
-    expect(keys(data)).toEqual([
+    expect(listKeys(data)).toEqual([
       '/a=four 2 4',
       '/late=l 10 10',
       '/queue=/ 7 7',
@@ -125,49 +129,49 @@ describe.each([2, 3] as const)('reading the log of etcd %s', (version) => {
   });
 
   it('replaces entries that a later leader overwrote, and applies uncommitted ones', async () => {
-    const writer = log(version);
-    writer.entries([put('a', 'old'), put('b', 'old')], 2);
+    const writer = createLog(version);
+    writer.entries([putEntry('a', 'old'), putEntry('b', 'old')], 2);
     writer.goBackTo(4);
-    writer.entries([put('b', 'new')], 3, 2);
+    writer.entries([putEntry('b', 'new')], 3, 2);
 
-    const data = await read(writer);
+    const data = await writeAndRead(writer);
 
-    expect(keys(data)).toEqual(['/a=old 2 2', '/b=new 3 3']);
+    expect(listKeys(data)).toEqual(['/a=old 2 2', '/b=new 3 3']);
     expect([data.index, data.term, data.keptUncommitted]).toEqual([4, 2, 1]);
   });
 
   it('stops at a record that was torn by a crash', async () => {
-    const writer = log(version);
-    writer.entries([put('a', 'one')]);
-    const torn = Buffer.alloc(40);
-    torn.writeUInt32LE(5_000);
-    writer.append(torn);
+    const writer = createLog(version);
+    writer.entries([putEntry('a', 'one')]);
+    const tornRecord = Buffer.alloc(40);
+    tornRecord.writeUInt32LE(5_000);
+    writer.append(tornRecord);
 
-    expect(keys(await read(writer))).toEqual(['/a=one 2 2']);
+    expect(listKeys(await writeAndRead(writer))).toEqual(['/a=one 2 2']);
   });
 });
 
 describe('membership', () => {
-  const other = 0xc2n;
+  const otherId = 0xc2n;
 
   it('applies membership changes by etcd’s rules, ignoring conflicting ones', async () => {
-    const writer = log();
-    const publish = (id: bigint): { data: Buffer } => {
+    const writer = createLog();
+    const publishEntry = (id: bigint): { data: Buffer } => {
       const path = `/0/members/${id.toString(16)}/attributes`;
       return { data: v2Request({ method: 'PUT', path, value: `{"name":"n${id}"}` }) };
     };
     writer.entries([
-      { type: 1, data: memberChange(0, other, 'http://127.0.0.1:2380') },
-      { type: 1, data: memberChange(0, other, 'http://127.0.0.1:1') },
-      { type: 1, data: memberChange(2, other, 'http://127.0.0.1:2') },
-      publish(other),
+      { type: 1, data: memberChange(0, otherId, 'http://127.0.0.1:2380') },
+      { type: 1, data: memberChange(0, otherId, 'http://127.0.0.1:1') },
+      { type: 1, data: memberChange(2, otherId, 'http://127.0.0.1:2') },
+      publishEntry(otherId),
       { type: 1, data: memberChange(0, 0xc3n, 'http://127.0.0.1:3') },
       { type: 1, data: memberChange(1, 0xc3n) },
       { type: 1, data: memberChange(0, 0xc3n, 'http://127.0.0.1:3') },
-      publish(0xc3n),
+      publishEntry(0xc3n),
     ]);
 
-    const { members, state } = await read(writer);
+    const { members, state } = await writeAndRead(writer);
 
     expect(members.map(({ id, name, peerUrls }) => [id, name, ...peerUrls])).toEqual([
       ['c2', 'n194', 'http://127.0.0.1:2'],
@@ -177,33 +181,33 @@ describe('membership', () => {
   });
 
   it('reads member attributes and the cluster version from the requests of etcd 3.5', async () => {
-    const writer = log();
+    const writer = createLog();
     const header = { 100: message({ 1: 7 }) };
-    const about = message({ 1: 'one', 2: 'http://127.0.0.1:2379' });
+    const attributes = message({ 1: 'one', 2: 'http://127.0.0.1:2379' });
     writer.entries([
-      { data: message({ ...header, 1301: message({ 1: memberId, 2: about }) }) },
+      { data: message({ ...header, 1301: message({ 1: memberId, 2: attributes }) }) },
       { data: message({ ...header, 1300: message({ 1: '3.6.0' }) }) },
       { data: message({ ...header, 1302: message({ 1: 1, 2: '3.5.0' }) }) },
       { data: message({ ...header, 9900: message({ 1: '3.5.0' }) }) },
     ]);
 
-    const { members, version } = await read(writer);
+    const { members, version } = await writeAndRead(writer);
 
     expect(version).toBe('3.6');
     expect(members).toMatchObject([{ name: 'one', clientUrls: ['http://127.0.0.1:2379'] }]);
   });
 
   it('keeps members as learners until they are promoted', async () => {
-    const writer = log();
-    const learner = ',"isLearner":true';
+    const writer = createLog();
+    const learnerJson = ',"isLearner":true';
     writer.entries([
-      { type: 1, data: memberChange(3, other, 'http://127.0.0.1:2', learner) },
-      { type: 1, data: memberChange(0, other, '', `${learner},"isPromote":true`) },
-      { type: 1, data: memberChange(3, 0xc3n, 'http://127.0.0.1:3', learner) },
+      { type: 1, data: memberChange(3, otherId, 'http://127.0.0.1:2', learnerJson) },
+      { type: 1, data: memberChange(0, otherId, '', `${learnerJson},"isPromote":true`) },
+      { type: 1, data: memberChange(3, 0xc3n, 'http://127.0.0.1:3', learnerJson) },
       { type: 1, data: memberChange(2, 0xc3n, 'http://127.0.0.1:4') },
     ]);
 
-    const { members } = await read(writer);
+    const { members } = await writeAndRead(writer);
 
     expect(members.map(({ id, isLearner, peerUrls }) => [id, isLearner, ...peerUrls])).toEqual([
       ['c2', undefined, 'http://127.0.0.1:2'],
@@ -214,18 +218,18 @@ describe('membership', () => {
 });
 
 describe('snapshots', () => {
-  const file = (path: string, value: string, index: number, ends = never): object => {
+  const fileNode = (path: string, value: string, index: number, expireTime = zeroTime): object => {
     const indexes = { CreatedIndex: index, ModifiedIndex: index };
-    return { Path: path, ...indexes, ExpireTime: ends, Value: value, Children: null };
+    return { Path: path, ...indexes, ExpireTime: expireTime, Value: value, Children: null };
   };
-  const dir = (path: string, children: Readonly<Record<string, object>>): object => {
-    return { ...file(path, '', 0), Children: children };
+  const dirNode = (path: string, children: Readonly<Record<string, object>>): object => {
+    return { ...fileNode(path, '', 0), Children: children };
   };
   const event = { action: 'set', node: { key: '/1/a', value: 'v', modifiedIndex: 9 } };
   const store = {
-    Root: dir('/', {
-      0: dir('/0', {}),
-      1: dir('/1', { a: file('/1/a', 'v', 9, '2100-01-01T01:00:00.0005+01:00') }),
+    Root: dirNode('/', {
+      0: dirNode('/0', {}),
+      1: dirNode('/1', { a: fileNode('/1/a', 'v', 9, '2100-01-01T01:00:00.0005+01:00') }),
     }),
     WatcherHub: {
       EventHistory: { Queue: { Events: [event, null], Size: 1, Front: 0, Capacity: 2 } },
@@ -234,20 +238,23 @@ describe('snapshots', () => {
     Stats: { setsSuccess: 3, watchers: 1 },
     CurrentVersion: 2,
   };
-  const name = (index: number): string => snapshotName({ term: 1, index });
+  const snapshotFileName = (index: number): string => snapshotName({ term: 1, index });
 
   it('skips a corrupt snapshot, loads the previous one and applies the later entries', async () => {
-    const writer = log();
-    writer.entries([put('a', 'x'), put('b', 'y')]);
-    const good = snapshotFile(3, 1, store);
-    const snapshots = { [name(3)]: good, [name(4)]: Buffer.from(good).fill(1, 40, 50) };
+    const writer = createLog();
+    writer.entries([putEntry('a', 'x'), putEntry('b', 'y')]);
+    const validSnapshot = snapshotFile(3, 1, store);
+    const snapshots = {
+      [snapshotFileName(3)]: validSnapshot,
+      [snapshotFileName(4)]: Buffer.from(validSnapshot).fill(1, 40, 50),
+    };
 
-    const data = await read(writer, snapshots);
+    const data = await writeAndRead(writer, snapshots);
 
-    expect(keys(data)).toEqual(['/a=v 9 9', '/b=y 10 10']);
-    const found = data.state.store.get('/1/a', { recursive: false, sorted: false });
+    expect(listKeys(data)).toEqual(['/a=v 9 9', '/b=y 10 10']);
+    const result = data.state.store.get('/1/a', { recursive: false, sorted: false });
     const expiration = Date.parse('2100-01-01T00:00:00Z') + 0.5;
-    expect(found).toMatchObject({ event: { node: { expiration } } });
+    expect(result).toMatchObject({ event: { node: { expiration } } });
     expect(data.state.store.stats()).toMatchObject({ setsSuccess: 4, watchers: 0 });
   });
 });
@@ -255,39 +262,44 @@ describe('snapshots', () => {
 describe('v3 data', () => {
   it('applies the v3 requests in the log and ignores the v2 requests among them', async () => {
     const dataDir = temporaryFolder();
-    const putOfV3 = (value: string): { data: Buffer } => ({
+    const v3PutEntry = (value: string): { data: Buffer } => ({
       data: message({ 4: message({ 1: 'key', 2: value }), 100: message({ 1: 7 }) }),
     });
-    const writer = log();
-    writer.entries([putOfV3('one'), put('a', ''), put('a', '\n\x01b'), putOfV3('two')]);
+    const writer = createLog();
+    writer.entries([
+      v3PutEntry('one'),
+      putEntry('a', ''),
+      putEntry('a', '\n\x01b'),
+      v3PutEntry('two'),
+    ]);
     writer.write(dataDir, { db: emptyDatabase() });
 
     const { v3 } = await readEtcdData({ dataDir }, new RecordingLog(), (path, entries) =>
       readV3Data(path, entries, systemClock),
     );
 
-    const all = v3?.store.range(rangeRequest.decode(rangeRequest.encode({ key: 'key' })));
-    expect(all).toMatchObject({
+    const rangeResult = v3?.store.range(rangeRequest.decode(rangeRequest.encode({ key: 'key' })));
+    expect(rangeResult).toMatchObject({
       response: { header: { revision: 3 }, kvs: [{ key: 'key', value: 'two', version: 2 }] },
     });
   });
 
   it('reads the database received from the leader if etcd was killed before installing it', async () => {
     const dataDir = temporaryFolder();
-    const writer = log();
-    writer.entries([put('a', 'x')]);
-    const sent = new DatabaseFile({
-      revisions: () => [{ sub: 0, deleted: false, kv: keyOf('sent', 2) }],
+    const writer = createLog();
+    writer.entries([putEntry('a', 'x')]);
+    const receivedDatabase = new DatabaseFile({
+      revisions: () => [{ sub: 0, deleted: false, kv: keyValue('sent', 2) }],
       leases: [],
       progress: { compactRevision: 0, appliedIndex: 3, appliedTerm: 1 },
     });
     writer.write(dataDir, {
       db: emptyDatabase(),
       [snapshotName({ term: 1, index: 3 })]: snapshotFile(3, 1, {
-        Root: emptyFolder,
+        Root: emptyRootNode,
         CurrentIndex: 0,
       }),
-      '0000000000000003.snap.db': Buffer.concat([...sent.chunks()]),
+      '0000000000000003.snap.db': Buffer.concat([...receivedDatabase.chunks()]),
     });
 
     const { v3 } = await readEtcdData({ dataDir }, new RecordingLog(), (path, entries) =>
@@ -299,13 +311,15 @@ describe('v3 data', () => {
 
   it('takes password hashes from the database for old releases, and fails if one is missing', async () => {
     const dataDir = temporaryFolder();
-    const writer = log();
-    const add = (name: string) => ({ data: message({ 1100: message({ 1: name, 2: 'pw' }) }) });
-    const hashed = { name: 'alice', password: 'HASH', roles: [], noPassword: false };
+    const writer = createLog();
+    const userAddEntry = (name: string) => ({
+      data: message({ 1100: message({ 1: name, 2: 'pw' }) }),
+    });
+    const hashedUser = { name: 'alice', password: 'HASH', roles: [], noPassword: false };
     const progress = { compactRevision: 0, appliedIndex: 0, appliedTerm: 0 };
-    const auth = { enabled: false, revision: 2, users: [hashed], roles: [] };
+    const auth = { enabled: false, revision: 2, users: [hashedUser], roles: [] };
     const database = new DatabaseFile({ revisions: () => [], leases: [], progress, auth });
-    const reading = async (): Promise<string | undefined> => {
+    const readAlicePassword = async (): Promise<string | undefined> => {
       writer.write(dataDir, { db: Buffer.concat([...database.chunks()]) });
       const { v3 } = await readEtcdData({ dataDir }, new RecordingLog(), (path, entries) =>
         readV3Data(path, entries, systemClock),
@@ -313,12 +327,12 @@ describe('v3 data', () => {
       return v3?.auth.user('alice')?.password;
     };
 
-    writer.entries([add('alice')]);
-    const known = await reading();
-    writer.entries([add('bob')]);
+    writer.entries([userAddEntry('alice')]);
+    const passwordHash = await readAlicePassword();
+    writer.entries([userAddEntry('bob')]);
 
-    expect(known).toBe('HASH');
-    await expect(reading()).rejects.toThrow(
+    expect(passwordHash).toBe('HASH');
+    await expect(readAlicePassword()).rejects.toThrow(
       `the user bob was added just before the etcd in ${dataDir} was killed, so the password ` +
         'hash was not saved. Start that etcd once more and stop it with SIGTERM',
     );
@@ -328,32 +342,32 @@ describe('v3 data', () => {
 describe('corrupt etcd data', () => {
   it('reports the file, offset and last readable entry, and does not advise deleting anything', async () => {
     const dataDir = temporaryFolder();
-    const writer = log();
-    const [[name, before]] = [...writer.files] as [[string, Buffer]];
-    writer.entries([put('a', 'one'), put('b', 'two')]);
+    const writer = createLog();
+    const [[name, validBytes]] = [...writer.files] as [[string, Buffer]];
+    writer.entries([putEntry('a', 'one'), putEntry('b', 'two')]);
     writer.write(dataDir);
     const path = join(dataDir, 'member', 'wal', name);
     const bytes = readFileSync(path);
-    bytes.writeUInt8(bytes.readUInt8(before.length + 40) ^ 1, before.length + 40);
+    bytes.writeUInt8(bytes.readUInt8(validBytes.length + 40) ^ 1, validBytes.length + 40);
     writeFileSync(path, bytes);
 
-    const found: unknown = await readEtcdData({ dataDir }, new RecordingLog()).catch(
+    const thrown: unknown = await readEtcdData({ dataDir }, new RecordingLog()).catch(
       (error: unknown) => error,
     );
-    const failure = String(found);
+    const errorText = String(thrown);
 
-    expect(found).toMatchObject({ code: 'E_ETCD_DAMAGED' });
-    expect(failure).toContain(
-      `${path} is damaged at offset ${before.length}: the checksum does not match. Entries up to 2 are`,
+    expect(thrown).toMatchObject({ code: 'E_ETCD_DAMAGED' });
+    expect(errorText).toContain(
+      `${path} is damaged at offset ${validBytes.length}: the checksum does not match. Entries up to 2 are`,
     );
-    expect(failure).toContain('Nothing was changed. Use the data directory of another member');
-    expect(failure).not.toMatch(/delete|remove/);
+    expect(errorText).toContain('Nothing was changed. Use the data directory of another member');
+    expect(errorText).not.toMatch(/delete|remove/);
     expect(isEtcdData({ dataDir })).toBe(true);
   });
 
   it('rejects a log file far larger than any that etcd writes', async () => {
     const dataDir = temporaryFolder();
-    log().write(dataDir);
+    createLog().write(dataDir);
     const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
     truncateSync(path, 2 ** 30 + 1);
 
@@ -365,7 +379,7 @@ describe('corrupt etcd data', () => {
 
   it('rejects an oversized .snap file instead of falling back to an older one', async () => {
     const dataDir = temporaryFolder();
-    log().write(dataDir);
+    createLog().write(dataDir);
     const path = join(dataDir, 'member', 'snap', '0000000000000001-0000000000000001.snap');
     writeFileSync(path, '');
     truncateSync(path, 2 ** 30 + 1);
@@ -377,7 +391,7 @@ describe('corrupt etcd data', () => {
 
   it('reports unreadable files as E_ETCD_ACCESS, not as corruption', async () => {
     const dataDir = temporaryFolder();
-    log().write(dataDir);
+    createLog().write(dataDir);
     rmSync(join(dataDir, 'member', 'snap'), { recursive: true });
 
     await expect(readEtcdData({ dataDir }, new RecordingLog())).rejects.toMatchObject({
@@ -387,40 +401,42 @@ describe('corrupt etcd data', () => {
   });
 
   it('rejects a missing log file, and a log that ends before the commit index', async () => {
-    const writer = log();
-    writer.entries([put('a', 'one')], 9);
-    const holed = log();
-    holed.cut();
-    holed.cut();
-    holed.files.delete(segmentName(1, 3));
-    const late = log();
-    late.cut();
-    late.files.delete(segmentName(0, 0));
+    const writer = createLog();
+    writer.entries([putEntry('a', 'one')], 9);
+    const logWithGap = createLog();
+    logWithGap.cut();
+    logWithGap.cut();
+    logWithGap.files.delete(segmentName(1, 3));
+    const logWithoutStart = createLog();
+    logWithoutStart.cut();
+    logWithoutStart.files.delete(segmentName(0, 0));
 
-    await expect(read(writer)).rejects.toThrow('ends at entry 3, but entry 9 was committed');
-    await expect(read(holed)).rejects.toThrow('a log file is missing in');
-    await expect(read(late)).rejects.toThrow('after entry 0');
+    await expect(writeAndRead(writer)).rejects.toThrow(
+      'ends at entry 3, but entry 9 was committed',
+    );
+    await expect(writeAndRead(logWithGap)).rejects.toThrow('a log file is missing in');
+    await expect(writeAndRead(logWithoutStart)).rejects.toThrow('after entry 0');
   });
 });
 
 describe('data from a newer etcd version', () => {
-  const named = v2Request({ method: 'PUT', path: '/0/version', value: '3.8.0' });
+  const versionRequest = v2Request({ method: 'PUT', path: '/0/version', value: '3.8.0' });
 
   it.each([
-    ['its cluster version', [{ data: named }], 'was written by etcd 3.8'],
+    ['its cluster version', [{ data: versionRequest }], 'was written by etcd 3.8'],
     [
       'an unknown request',
       [{ data: message({ 1303: message({ 1: 'x' }) }) }],
       'a newer version of etcd (1303)',
     ],
     ['an unknown entry type', [{ type: 2, data: Buffer.alloc(0) }], 'unknown type 2'],
-  ])('is detected from %s', async (_how, entries, text) => {
-    const writer = log();
+  ])('is detected from %s', async (_scenario, entries, expectedMessage) => {
+    const writer = createLog();
     writer.entries(entries);
 
-    await expect(read(writer)).rejects.toMatchObject({
+    await expect(writeAndRead(writer)).rejects.toMatchObject({
       code: 'E_ETCD_VERSION',
-      message: expect.stringContaining(text) as string,
+      message: expect.stringContaining(expectedMessage) as string,
     });
   });
 });

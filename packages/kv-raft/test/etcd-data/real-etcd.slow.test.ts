@@ -19,16 +19,16 @@ import { V3Client } from '../support/v3-client.js';
 import { cleanEnvironment, etcdFound, etcdctlFound, startEtcd } from '../support/programs.js';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
-const randomRequests = 600;
+const randomRequestCount = 600;
 
 /** Keeps etcd from committing to its database on its own during the test. */
-const commitsLate = ['--backend-batch-interval', '1h'];
+const delayedCommitArgs = ['--backend-batch-interval', '1h'];
 
 /**
  * Normalizes the order of nodes. Corral replaces invalid UTF-8 with U+FFFD, which changes their
  * position in a sorted listing.
  */
-function byText(tree: V2Node): unknown {
+function normalizeOrder(tree: V2Node): unknown {
   return JSON.parse(JSON.stringify(tree), (name, value: unknown) => {
     return name === 'nodes' && Array.isArray(value)
       ? value.map((node) => JSON.stringify(node)).sort()
@@ -43,34 +43,40 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     ['SIGTERM', 'a snapshot and its log', 7, ['--snapshot-count', '50']],
   ] as const)(
     'serves the same data after %s, reading it from %s',
-    async (signal, _in, rounds, words) => {
-      await using etcd = await startEtcd(words);
+    async (signal, _source, rounds, args) => {
+      await using etcd = await startEtcd(args);
       const { dataDir } = etcd;
       await fill(etcd.url, rounds);
       const before = await served(etcd.url);
       await etcd.end(signal);
-      const files = checksums(dataDir);
+      const checksumsBefore = checksums(dataDir);
       if (signal === 'SIGTERM' && process.env['UPDATE_GOLDENS'] === '1')
         writeFixture(dataDir, before);
 
       const member = await startOn(dataDir);
       const url = member.clientUrls[0]!;
       const after = await served(url);
-      const past = `/v2/keys/app?wait=true&recursive=true&waitIndex=`;
-      const watched = await get(url, `${past}${before.tree.nodes![0]!.createdIndex! + 1}`);
-      const alice = { Authorization: `Basic ${Buffer.from('alice:pw').toString('base64')}` };
-      const user = await exchange(url, {
+      const watchPath = `/v2/keys/app?wait=true&recursive=true&waitIndex=`;
+      const watchResponse = await get(
+        url,
+        `${watchPath}${before.tree.nodes![0]!.createdIndex! + 1}`,
+      );
+      const aliceHeaders = { Authorization: `Basic ${Buffer.from('alice:pw').toString('base64')}` };
+      const userResponse = await exchange(url, {
         method: 'GET',
         path: '/v2/auth/users/alice',
-        headers: alice,
+        headers: aliceHeaders,
       });
       await member.stop({ graceMs: 0 });
 
       expect(after.tree).toEqual(before.tree);
       expect(after.index).toBeGreaterThanOrEqual(before.index);
-      expect(parsed(watched).node?.key).toMatch(/^\/app\//);
-      expect(JSON.parse(user.body)).toMatchObject({ user: 'alice', roles: [{ role: 'app' }] });
-      expect(checksums(dataDir)).toEqual(files);
+      expect(parsed(watchResponse).node?.key).toMatch(/^\/app\//);
+      expect(JSON.parse(userResponse.body)).toMatchObject({
+        user: 'alice',
+        roles: [{ role: 'app' }],
+      });
+      expect(checksums(dataDir)).toEqual(checksumsBefore);
     },
   );
 
@@ -81,9 +87,9 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       const { dataDir } = etcd;
       const prng = seededPrng(seed);
       using connection = new Connection(etcd.url);
-      for (let i = 0, index = 0; i < randomRequests; i += 1) {
-        const reply = await connection.send(randomRequest(prng, index));
-        index = Math.max(index, Number(reply.index ?? 0));
+      for (let i = 0, index = 0; i < randomRequestCount; i += 1) {
+        const response = await connection.send(randomRequest(prng, index));
+        index = Math.max(index, Number(response.index ?? 0));
       }
       const before = await served(etcd.url);
       await etcd.end('SIGKILL');
@@ -93,7 +99,7 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       const after = await served(member.clientUrls[0]!);
       await member.stop({ graceMs: 0 });
 
-      expect(byText(after.tree)).toEqual(byText(before.tree));
+      expect(normalizeOrder(after.tree)).toEqual(normalizeOrder(before.tree));
       expect(state.store.index).toBe(before.index);
     },
     // 600 sequential requests can take more than a minute on a busy machine.
@@ -104,7 +110,7 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     ['no', 0],
     ['a few', 3],
     ['many', 300],
-  ])('warns about skipped v3 keys only if there are any (%s keys)', async (_many, count) => {
+  ])('warns about skipped v3 keys only if there are any (%s keys)', async (_label, count) => {
     await using etcd = await startEtcd();
     const { dataDir } = etcd;
     for (let i = 0; i < count; i += 1) {
@@ -117,56 +123,61 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
 
     await readEtcdData({ dataDir }, log);
 
-    const text = `${dataDir} also contains v3 keys`;
+    const warning = `${dataDir} also contains v3 keys`;
     expect(hasV3Keys(join(dataDir, 'member', 'snap', 'db'))).toBe(count > 0);
-    expect(log.lines.filter(({ message }) => message.startsWith(text))).toHaveLength(count && 1);
+    expect(log.lines.filter(({ message }) => message.startsWith(warning))).toHaveLength(count && 1);
   });
 
   // After SIGKILL, the writes that follow the compaction are only in the log.
   it.each(['SIGTERM', 'SIGKILL'] as const)(
     'imports v3 keys, leases, users and history after %s',
     async (signal) => {
-      await using etcd = await startEtcd(commitsLate);
+      await using etcd = await startEtcd(delayedCommitArgs);
       const { dataDir } = etcd;
-      using old = new V3Client(etcd.url);
-      await old.call('userAdd', { name: 'alice', password: 'pw' });
-      await old.call('leaseGrant', { id: 7n, ttl: 500 });
-      await old.call('put', { key: 'old', value: '1' });
-      for (const value of ['1', '2', '3']) await old.call('put', { key: 'a', value, lease: 7n });
-      await old.call('put', { key: 'gone', value: '1' });
-      const { revision } = (await old.call('deleteRange', { key: 'gone' })).header!;
-      await old.call('compact', { revision, physical: true });
-      await old.call('put', { key: 'b', value: '1' });
+      using etcdClient = new V3Client(etcd.url);
+      await etcdClient.call('userAdd', { name: 'alice', password: 'pw' });
+      await etcdClient.call('leaseGrant', { id: 7n, ttl: 500 });
+      await etcdClient.call('put', { key: 'old', value: '1' });
+      for (const value of ['1', '2', '3'])
+        await etcdClient.call('put', { key: 'a', value, lease: 7n });
+      await etcdClient.call('put', { key: 'gone', value: '1' });
+      const { revision } = (await etcdClient.call('deleteRange', { key: 'gone' })).header!;
+      await etcdClient.call('compact', { revision, physical: true });
+      await etcdClient.call('put', { key: 'b', value: '1' });
       const txn = { success: [{ requestPut: { key: 'c' } }, { requestDeleteRange: { key: 'b' } }] };
-      await old.call('txn', txn);
-      const all = { key: '\0', rangeEnd: '\0' };
-      const before = await old.call('range', all);
+      await etcdClient.call('txn', txn);
+      const allKeys = { key: '\0', rangeEnd: '\0' };
+      const before = await etcdClient.call('range', allKeys);
       await etcd.end(signal);
-      const files = checksums(dataDir);
+      const checksumsBefore = checksums(dataDir);
 
       const member = await startOn(dataDir, ['--enable-v3']);
       using client = new V3Client(member.clientUrls[0]!);
-      const after = await client.call('range', all);
+      const after = await client.call('range', allKeys);
       const lease = await client.call('leaseTimeToLive', { id: 7n, keys: true });
       const { users } = await client.call('userList', {});
       const watch = client.open('watch');
-      watch.send({ createRequest: { ...all, startRevision: revision + 1 } });
+      watch.send({ createRequest: { ...allKeys, startRevision: revision + 1 } });
       await watch.next();
-      const past = await watch.next();
+      const pastEvents = await watch.next();
       const put = await client.call('put', { key: 'new' });
       await member.stop({ graceMs: 0 });
-      const again = await startOn(dataDir, ['--enable-v3']);
-      using later = new V3Client(again.clientUrls[0]!);
-      const { count } = await later.call('range', all);
-      await again.stop({ graceMs: 0 });
+      const restarted = await startOn(dataDir, ['--enable-v3']);
+      using restartedClient = new V3Client(restarted.clientUrls[0]!);
+      const { count } = await restartedClient.call('range', allKeys);
+      await restarted.stop({ graceMs: 0 });
 
       expect(after.kvs).toEqual(before.kvs);
       expect(put.header!.revision).toBe(before.header!.revision + 1);
       expect(lease).toMatchObject({ grantedTtl: 500, keys: ['a'] });
       expect(users).toEqual(['alice']);
-      expect(past!.events.map(({ type, kv }) => `${type}${kv!.key}`)).toEqual(['0b', '0c', '1b']);
+      expect(pastEvents!.events.map(({ type, kv }) => `${type}${kv!.key}`)).toEqual([
+        '0b',
+        '0c',
+        '1b',
+      ]);
       expect(count).toBe(4);
-      expect(checksums(dataDir)).toEqual(files);
+      expect(checksums(dataDir)).toEqual(checksumsBefore);
     },
   );
 
@@ -178,17 +189,20 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
       code: 'E_ETCD_RUNNING',
       message: expect.stringContaining(`a real etcd is using ${dataDir}`) as string,
     });
-    const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
-    await expect(bringData(dataDir, tools)).rejects.toMatchObject({ code: 'E_ETCD_RUNNING' });
+    const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
+    await expect(bringData(dataDir, deps)).rejects.toMatchObject({ code: 'E_ETCD_RUNNING' });
     await form(etcd.url, 'PUT', '/v2/keys/a', 'value=live');
     const to = { dataDir: `${dataDir}-copy` };
-    await backUp({ from: { dataDir }, to, prng: seededPrng(1), ...tools });
+    await backUp({ from: { dataDir }, to, prng: seededPrng(1), ...deps });
     const member = await startOn(to.dataDir, ['--force-new-cluster']);
-    const [copied, original] = [await served(member.clientUrls[0]!), await served(etcd.url)];
+    const [backupData, originalData] = [
+      await served(member.clientUrls[0]!),
+      await served(etcd.url),
+    ];
     await member.stop({ graceMs: 0 });
 
-    expect(copied.tree.nodes).toHaveLength(1);
-    expect(copied.tree).toEqual(original.tree);
+    expect(backupData.tree.nodes).toHaveLength(1);
+    expect(backupData.tree).toEqual(originalData.tree);
   });
 
   it('rejects a data directory that etcd wrote to after the import', async () => {
@@ -196,8 +210,8 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     const { dataDir } = first;
     await first.end('SIGTERM');
     await (await startOn(dataDir)).stop({ graceMs: 0 });
-    await using again = await startEtcd(['--data-dir', dataDir]);
-    await again.end('SIGTERM');
+    await using restarted = await startEtcd(['--data-dir', dataDir]);
+    await restarted.end('SIGTERM');
     await (await startOn(dataDir)).stop({ graceMs: 0 });
     await using third = await startEtcd(['--data-dir', dataDir]);
     await fill(third.url, 0);
@@ -216,18 +230,18 @@ describe.runIf(etcdFound)('importing from a real etcd 3.4', { concurrent: true }
     async (snapshotCount) => {
       await using etcd = await startEtcd(['--snapshot-count', snapshotCount]);
       const { dataDir } = etcd;
-      const [copy, theirs] = [`${dataDir}-copy`, `${dataDir}-theirs`];
+      const [backupDir, etcdRestoreDir] = [`${dataDir}-copy`, `${dataDir}-theirs`];
       await fill(etcd.url, 7);
       await etcd.end('SIGTERM');
-      const words = ['backup', '--data-dir', dataDir, '--backup-dir', copy];
+      const args = ['backup', '--data-dir', dataDir, '--backup-dir', backupDir];
       const env = cleanEnvironment({ ETCDCTL_API: '2' });
-      await promisify(execFile)('etcdctl', words, { env });
-      cpSync(copy, theirs, { recursive: true });
-      await using restored = await startEtcd(['--data-dir', theirs, '--force-new-cluster']);
+      await promisify(execFile)('etcdctl', args, { env });
+      cpSync(backupDir, etcdRestoreDir, { recursive: true });
+      await using restored = await startEtcd(['--data-dir', etcdRestoreDir, '--force-new-cluster']);
       const expected = await served(restored.url);
 
-      await expect(startOn(copy)).rejects.toMatchObject({ code: 'E_ETCD_MEMBERS' });
-      const member = await startOn(copy, ['--force-new-cluster']);
+      await expect(startOn(backupDir)).rejects.toMatchObject({ code: 'E_ETCD_MEMBERS' });
+      const member = await startOn(backupDir, ['--force-new-cluster']);
       const after = await served(member.clientUrls[0]!);
       await member.stop({ graceMs: 0 });
 

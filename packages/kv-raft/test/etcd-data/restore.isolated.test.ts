@@ -12,10 +12,10 @@ import { restoreSnapshot } from '../../src/etcd-data/restore.js';
 import { EtcdState } from '../../src/etcd-data/state.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const other = vi.hoisted(() => ({ file: '', isAtWork: false }));
+const otherRestore = vi.hoisted(() => ({ file: '', isAtWork: false }));
 
-vi.mock('../../src/etcd-data/initial-data.js', async (original) => ({
-  ...(await original<typeof InitialData>()),
+vi.mock('../../src/etcd-data/initial-data.js', async (importOriginal) => ({
+  ...(await importOriginal<typeof InitialData>()),
   readInitialData: (() => {
     const { store, members } = new EtcdState();
     const v3 = new V3Machine({ clock: new ManualClock(), defer: () => undefined });
@@ -25,10 +25,10 @@ vi.mock('../../src/etcd-data/initial-data.js', async (original) => ({
 
 vi.mock('../../src/disk/hold.js', () => ({
   holdDataDir: (({ dataDir }) => {
-    const file = join(dataDir, other.file);
+    const file = join(dataDir, otherRestore.file);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, 'theirs');
-    if (other.isAtWork) return Promise.reject(inUseError(dataDir, 'process 7', 7));
+    if (otherRestore.isAtWork) return Promise.reject(inUseError(dataDir, 'process 7', 7));
     return Promise.resolve({ confirm: () => undefined, release: () => undefined });
   }) satisfies typeof holdDataDir,
 }));
@@ -36,25 +36,28 @@ vi.mock('../../src/disk/hold.js', () => ({
 it.each([
   ['is still running', { file: 'member.tmp/snap/first', isAtWork: true }, 'in use by process 7'],
   ['has finished', { file: 'member/snap/first', isAtWork: false }, 'exists. Use --data-dir'],
-])('does not touch the files of a concurrent restore that %s', async (_when, theirs, why) => {
-  const folder = temporaryFolder();
-  Object.assign(other, theirs);
-  const dataDir = join(folder, 'a');
-  const path = join(folder, 'snapshot.db');
-  writeFileSync(path, '');
-  const initialAdvertisePeerUrls = ['http://127.0.0.1:2380'];
-  const initialCluster = new Map([['a', initialAdvertisePeerUrls]]);
-  const place = { name: 'a', dataDir, walDir: undefined, initialAdvertisePeerUrls };
+])(
+  'does not touch the files of a concurrent restore that %s',
+  async (_scenario, otherState, message) => {
+    const dir = temporaryFolder();
+    Object.assign(otherRestore, otherState);
+    const dataDir = join(dir, 'a');
+    const path = join(dir, 'snapshot.db');
+    writeFileSync(path, '');
+    const initialAdvertisePeerUrls = ['http://127.0.0.1:2380'];
+    const initialCluster = new Map([['a', initialAdvertisePeerUrls]]);
+    const memberConfig = { name: 'a', dataDir, walDir: undefined, initialAdvertisePeerUrls };
 
-  const restoring = restoreSnapshot({
-    path,
-    skipsHash: true,
-    pid: 1,
-    config: { ...place, initialCluster, initialClusterToken: 't' },
-    clock: new ManualClock(),
-    logger: new RecordingLog(),
-  });
+    const restorePromise = restoreSnapshot({
+      path,
+      skipsHash: true,
+      pid: 1,
+      config: { ...memberConfig, initialCluster, initialClusterToken: 't' },
+      clock: new ManualClock(),
+      logger: new RecordingLog(),
+    });
 
-  await expect(restoring).rejects.toThrow(why);
-  expect(readFileSync(join(dataDir, theirs.file), 'utf8')).toBe('theirs');
-});
+    await expect(restorePromise).rejects.toThrow(message);
+    expect(readFileSync(join(dataDir, otherState.file), 'utf8')).toBe('theirs');
+  },
+);

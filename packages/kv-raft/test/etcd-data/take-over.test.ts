@@ -25,20 +25,20 @@ import { EtcdLogWriter, memberChange, snapshotFile, v2Request } from '../support
 import { form, get, parsed } from '../support/exchange.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const stop = { graceMs: 0 };
+const stopOptions = { graceMs: 0 };
 
 /** Writes the data directory of one member of a cluster of `count`, each with a name and a peer URL. */
-function layMember(dataDir: string, count: number): void {
+function writeEtcdDataDir(dataDir: string, count: number): void {
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
   const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
   writer.entries(
     ids.map((id) => ({ type: 1, data: memberChange(0, id, `http://10.0.0.${id}:2380`) })),
   );
-  const publish = (id: bigint): Buffer => {
+  const publishRequest = (id: bigint): Buffer => {
     const value = `{"name":"n${id}","clientURLs":[]}`;
     return v2Request({ method: 'PUT', path: `/0/members/${id}/attributes`, value });
   };
-  writer.entries(ids.map((id) => ({ data: publish(id) })));
+  writer.entries(ids.map((id) => ({ data: publishRequest(id) })));
   writer.entries([{ data: v2Request({ method: 'PUT', path: '/1/a', value: 'kept' }) }]);
   writer.write(dataDir);
 }
@@ -47,37 +47,37 @@ describe('importing the data of a real etcd 3.4', () => {
   it('serves the data from a sibling directory across restarts, without modifying the original', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     const before = layFixture(dataDir);
-    const files = checksums(dataDir);
+    const checksumsBefore = checksums(dataDir);
     const log = new RecordingLog();
 
     const first = await startOn(dataDir, [], log);
     const after = await served(first.clientUrls[0]!);
     await form(first.clientUrls[0]!, 'PUT', '/v2/keys/new', 'value=1');
-    await first.stop(stop);
+    await first.stop(stopOptions);
     const second = await startOn(dataDir, [], log);
-    const kept = await get(second.clientUrls[0]!, '/v2/keys/new');
-    await second.stop(stop);
-    const untouched = checksums(dataDir);
+    const newKey = await get(second.clientUrls[0]!, '/v2/keys/new');
+    await second.stop(stopOptions);
+    const checksumsAfter = checksums(dataDir);
     // Deleting the original directory must not cause a fresh start.
     rmSync(dataDir, { recursive: true });
     const third = await startOn(dataDir, [], log);
-    await third.stop(stop);
+    await third.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
-    expect(parsed(kept).node?.value).toBe('1');
+    expect(parsed(newKey).node?.value).toBe('1');
     expect([second.memberId, third.memberId]).toEqual([first.memberId, first.memberId]);
-    const text = log.lines.map(({ message }) => message).join('\n');
-    expect(text).toContain(`of a real etcd 3.4 from ${dataDir}, which was not modified`);
-    expect(text).toContain(`using ${dataDir}.corral, which was imported from the etcd data in`);
-    expect(untouched).toEqual(files);
+    const logText = log.lines.map(({ message }) => message).join('\n');
+    expect(logText).toContain(`of a real etcd 3.4 from ${dataDir}, which was not modified`);
+    expect(logText).toContain(`using ${dataDir}.corral, which was imported from the etcd data in`);
+    expect(checksumsAfter).toEqual(checksumsBefore);
   });
 
   it('rejects a directory whose data was replaced by another etcd’s after the import', async () => {
     const dataDir = join(temporaryFolder(), 'real');
     layFixture(dataDir);
-    await (await startOn(dataDir)).stop(stop);
+    await (await startOn(dataDir)).stop(stopOptions);
     rmSync(dataDir, { recursive: true });
-    layMember(dataDir, 1);
+    writeEtcdDataDir(dataDir, 1);
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_CHANGED',
@@ -88,10 +88,10 @@ describe('importing the data of a real etcd 3.4', () => {
   it.each([
     ['log files', (dataDir: string) => rmSync(join(dataDir, 'member', 'wal', segmentName(0, 0)))],
     ['entries in the middle of a log file', () => undefined],
-  ])('detects later writes even if etcd has since purged %s', async (_what, purge) => {
+  ])('detects later writes even if etcd has since purged %s', async (_scenario, purge) => {
     const dataDir = join(temporaryFolder(), 'real');
-    layMember(dataDir, 1);
-    await (await startOn(dataDir)).stop(stop);
+    writeEtcdDataDir(dataDir, 1);
+    await (await startOn(dataDir)).stop(stopOptions);
     const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
     // The leader sent a snapshot that covers all earlier entries.
     writer.goBackTo(10);
@@ -108,13 +108,13 @@ describe('importing the data of a real etcd 3.4', () => {
 
   it('continues with a warning if the original has become unreadable', async () => {
     const dataDir = join(temporaryFolder(), 'real');
-    layMember(dataDir, 1);
-    await (await startOn(dataDir)).stop(stop);
+    writeEtcdDataDir(dataDir, 1);
+    await (await startOn(dataDir)).stop(stopOptions);
     const path = join(dataDir, 'member', 'wal', segmentName(0, 0));
     writeFileSync(path, Buffer.from(readFileSync(path)).fill('?', 28, 29));
     const log = new RecordingLog();
 
-    await (await startOn(dataDir, [], log)).stop(stop);
+    await (await startOn(dataDir, [], log)).stop(stopOptions);
 
     const warnings = log.lines.filter(({ level }) => level === 'warn');
     expect(warnings.map(({ message }) => message)).toContainEqual(
@@ -125,14 +125,14 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('imports into siblings of both the data directory and a separate WAL directory', async () => {
-    const folder = temporaryFolder();
-    const [dataDir, walDir] = [join(folder, 'real'), join(folder, 'log')];
+    const dir = temporaryFolder();
+    const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
     const before = layFixture(dataDir);
     renameSync(join(dataDir, 'member', 'wal'), walDir);
 
     const member = await startOn(dataDir, ['--wal-dir', walDir]);
     const after = await served(member.clientUrls[0]!);
-    await member.stop(stop);
+    await member.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
     expect(existsSync(join(`${dataDir}.corral`, 'member', 'wal'))).toBe(false);
@@ -141,72 +141,82 @@ describe('importing the data of a real etcd 3.4', () => {
   });
 
   it('completes an import that was interrupted by a kill', async () => {
-    const folder = temporaryFolder();
-    const [dataDir, walDir] = [join(folder, 'real'), join(folder, 'log')];
+    const dir = temporaryFolder();
+    const [dataDir, walDir] = [join(dir, 'real'), join(dir, 'log')];
     const before = layFixture(dataDir);
     renameSync(join(dataDir, 'member', 'wal'), walDir);
-    const words = ['--wal-dir', walDir];
-    const first = await startOn(dataDir, words);
-    await first.stop(stop);
+    const args = ['--wal-dir', walDir];
+    const first = await startOn(dataDir, args);
+    await first.stop(stopOptions);
     // Simulate a kill just before the last step: the log exists, but member.tmp has not been
     // renamed yet.
-    const [member, log] = [join(`${dataDir}.corral`, 'member'), `${walDir}.corral`];
-    renameSync(member, `${member}.tmp`);
-    rmSync(log, { recursive: true });
+    const [memberDir, importedWalDir] = [join(`${dataDir}.corral`, 'member'), `${walDir}.corral`];
+    renameSync(memberDir, `${memberDir}.tmp`);
+    rmSync(importedWalDir, { recursive: true });
     const data = await readEtcdData({ dataDir, walDir }, silentLogger);
-    const disk = { dataDir: join(folder, 'x'), walDir: log, clock: systemClock, pid: process.pid };
-    const naming = { peerUrls: [], token: `corral ${data.memberId}` };
-    await createFromEtcd({ ...disk, logger: silentLogger }, data, naming);
+    const diskOptions = {
+      dataDir: join(dir, 'x'),
+      walDir: importedWalDir,
+      clock: systemClock,
+      pid: process.pid,
+    };
+    const newMember = { peerUrls: [], token: `corral ${data.memberId}` };
+    await createFromEtcd({ ...diskOptions, logger: silentLogger }, data, newMember);
 
-    const second = await startOn(dataDir, words);
+    const second = await startOn(dataDir, args);
     const after = await served(second.clientUrls[0]!);
-    await second.stop(stop);
+    await second.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
     expect(second.memberId).toBe(first.memberId);
   });
 
   it('creates a backup that starts as a single-member cluster', async () => {
-    const folder = temporaryFolder();
-    const [dataDir, copy] = [join(folder, 'real'), join(folder, 'copy')];
+    const dir = temporaryFolder();
+    const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
     const before = layFixture(dataDir);
-    const files = checksums(folder);
+    const checksumsBefore = checksums(dir);
 
     await backUp({
       from: { dataDir },
-      to: { dataDir: copy },
+      to: { dataDir: backupDir },
       clock: systemClock,
       prng: seededPrng(1),
       logger: silentLogger,
       pid: process.pid,
     });
-    const member = await startOn(copy, ['--force-new-cluster']);
+    const member = await startOn(backupDir, ['--force-new-cluster']);
     const after = await served(member.clientUrls[0]!);
-    await member.stop(stop);
+    await member.stop(stopOptions);
 
     expect(after.tree).toEqual(before.tree);
-    expect(checksums(folder)).toMatchObject(files);
+    expect(checksums(dir)).toMatchObject(checksumsBefore);
   });
 });
 
 it('does not back up into a directory that another process holds', async () => {
-  const folder = temporaryFolder();
-  const [dataDir, copy] = [join(folder, 'real'), join(folder, 'copy')];
+  const dir = temporaryFolder();
+  const [dataDir, backupDir] = [join(dir, 'real'), join(dir, 'copy')];
   layFixture(dataDir);
-  const tools = { clock: systemClock, logger: silentLogger, pid: process.pid };
-  const claim = await holdDataDir({ dataDir: copy, ...tools });
-  onTestFinished(() => claim.release());
+  const deps = { clock: systemClock, logger: silentLogger, pid: process.pid };
+  const lock = await holdDataDir({ dataDir: backupDir, ...deps });
+  onTestFinished(() => lock.release());
 
-  const made = backUp({ from: { dataDir }, to: { dataDir: copy }, prng: seededPrng(1), ...tools });
+  const backupPromise = backUp({
+    from: { dataDir },
+    to: { dataDir: backupDir },
+    prng: seededPrng(1),
+    ...deps,
+  });
 
-  await expect(made).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED' });
-  expect(existsSync(join(copy, 'member'))).toBe(false);
+  await expect(backupPromise).rejects.toMatchObject({ code: 'E_DATA_DIR_LOCKED' });
+  expect(existsSync(join(backupDir, 'member'))).toBe(false);
 });
 
 describe('importing one member of a multi-member cluster', () => {
   it('is rejected with migration instructions, and succeeds with --force-new-cluster', async () => {
     const dataDir = join(temporaryFolder(), 'real');
-    layMember(dataDir, 3);
+    writeEtcdDataDir(dataDir, 3);
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
       code: 'E_ETCD_MEMBERS',
@@ -217,21 +227,24 @@ describe('importing one member of a multi-member cluster', () => {
     expect(existsSync(`${dataDir}.corral`)).toBe(false);
     const member = await startOn(dataDir, ['--force-new-cluster']);
     const url = member.clientUrls[0]!;
-    const [members, key] = [await get(url, '/v2/members'), await get(url, '/v2/keys/a')];
-    await member.stop(stop);
+    const [membersResponse, keyResponse] = [
+      await get(url, '/v2/members'),
+      await get(url, '/v2/keys/a'),
+    ];
+    await member.stop(stopOptions);
 
-    expect(JSON.parse(members.body)).toMatchObject({
+    expect(JSON.parse(membersResponse.body)).toMatchObject({
       members: [{ id: member.memberId, peerURLs: ['http://10.0.0.1:2380'] }],
     });
-    expect((JSON.parse(members.body) as { members: unknown[] }).members).toHaveLength(1);
-    expect(parsed(key).node?.value).toBe('kept');
+    expect((JSON.parse(membersResponse.body) as { members: unknown[] }).members).toHaveLength(1);
+    expect(parsed(keyResponse).node?.value).toBe('kept');
   });
 });
 
 describe('the import target directory', () => {
   it('is reported with an alternative if it cannot be written', async () => {
     const dataDir = join(temporaryFolder(), 'real');
-    layMember(dataDir, 1);
+    writeEtcdDataDir(dataDir, 1);
     writeFileSync(`${dataDir}.corral`, 'a file');
 
     await expect(startOn(dataDir)).rejects.toMatchObject({
@@ -243,15 +256,15 @@ describe('the import target directory', () => {
   });
 
   it('is rejected if it would be on another file system', async ({ skip }) => {
-    const folder = temporaryFolder();
-    const elsewhere = existsSync('/dev/shm') ? '/dev/shm' : folder;
-    const isOther = statSync(elsewhere).dev !== statSync(folder).dev;
-    if (!isOther) skip('there is no second file system in /dev/shm');
-    const volume = temporaryFolder(elsewhere);
-    layMember(volume, 1);
-    symlinkSync(volume, join(folder, 'real'));
+    const dir = temporaryFolder();
+    const otherMount = existsSync('/dev/shm') ? '/dev/shm' : dir;
+    const isOtherFs = statSync(otherMount).dev !== statSync(dir).dev;
+    if (!isOtherFs) skip('there is no second file system in /dev/shm');
+    const volume = temporaryFolder(otherMount);
+    writeEtcdDataDir(volume, 1);
+    symlinkSync(volume, join(dir, 'real'));
 
-    await expect(startOn(join(folder, 'real'))).rejects.toMatchObject({
+    await expect(startOn(join(dir, 'real'))).rejects.toMatchObject({
       code: 'E_ETCD_PLACE',
       message: expect.stringContaining(
         'on another file system. To migrate the data, copy',

@@ -12,7 +12,7 @@ export type Reply = {
 };
 
 /** Longer than any response takes, except a watch. */
-const answerMs = 30_000;
+const responseTimeoutMs = 30_000;
 
 /** A single keep-alive connection to a server. */
 export class Connection implements Disposable {
@@ -23,14 +23,14 @@ export class Connection implements Disposable {
     this.#url = new URL(url);
   }
 
-  async send(asked: Asked): Promise<Reply> {
-    const response = await this.#open(asked);
+  async send(spec: Asked): Promise<Reply> {
+    const response = await this.#open(spec);
     const head = {
       status: response.statusCode ?? 0,
       index: response.headers['x-etcd-index'] as string | undefined,
       type: response.headers['content-type'],
     };
-    if (isWatch(asked, response)) {
+    if (isWatch(spec, response)) {
       response.destroy();
       return { ...head, body: undefined };
     }
@@ -54,10 +54,12 @@ export class Connection implements Disposable {
         path,
         agent: this.#agent,
         headers: { ...headers, ...length },
-        timeout: answerMs,
+        timeout: responseTimeoutMs,
       });
       request.on('response', resolve);
-      request.on('timeout', () => request.destroy(new Error(`no response within ${answerMs} ms`)));
+      request.on('timeout', () =>
+        request.destroy(new Error(`no response within ${responseTimeoutMs} ms`)),
+      );
       request.on('error', reject);
       request.end(body);
     });
@@ -65,34 +67,35 @@ export class Connection implements Disposable {
 }
 
 /** Returns undefined if the responses are equivalent. */
-export function disagreement(asked: Asked, ours: Reply, theirs: Reply): string | undefined {
-  const [left = '', right = ''] = [ours, theirs].map((reply) =>
-    JSON.stringify(comparable(asked, reply)),
+export function disagreement(spec: Asked, ours: Reply, theirs: Reply): string | undefined {
+  const [oursText = '', theirsText = ''] = [ours, theirs].map((response) =>
+    JSON.stringify(toComparable(spec, response)),
   );
-  if (left === right) return undefined;
-  const body = asked.body === undefined ? '' : ` ${asked.body.toString().slice(0, 200)}`;
-  const sent = JSON.stringify(asked.headers).slice(0, 200);
-  let same = 0;
-  while (left[same] === right[same]) same += 1;
-  const part = (text: string): string => text.slice(Math.max(0, same - 100), same + 100);
-  return `${asked.method} ${asked.path} ${sent}${body}\n  ours: ${part(left)}\n  etcd: ${part(right)}`;
+  if (oursText === theirsText) return undefined;
+  const body = spec.body === undefined ? '' : ` ${spec.body.toString().slice(0, 200)}`;
+  const sentHeaders = JSON.stringify(spec.headers).slice(0, 200);
+  let commonLength = 0;
+  while (oursText[commonLength] === theirsText[commonLength]) commonLength += 1;
+  const excerpt = (text: string): string =>
+    text.slice(Math.max(0, commonLength - 100), commonLength + 100);
+  return `${spec.method} ${spec.path} ${sentHeaders}${body}\n  ours: ${excerpt(oursText)}\n  etcd: ${excerpt(theirsText)}`;
 }
 
 /**
  * For /v2/keys, compares everything that is deterministic. For other paths, compares at most the
  * status and content type.
  */
-function comparable(asked: Asked, { status, index, type, body }: Reply): unknown {
-  if (!asked.path.startsWith('/v2/keys')) {
-    const isOwn = /^\/(metrics|debug|health)/.test(asked.path);
-    return isOwn ? { status } : { status, type };
+function toComparable(spec: Asked, { status, index, type, body }: Reply): unknown {
+  if (!spec.path.startsWith('/v2/keys')) {
+    const isServerSpecific = /^\/(metrics|debug|health)/.test(spec.path);
+    return isServerSpecific ? { status } : { status, type };
   }
-  const masked = withoutTimes(body ?? '');
-  return { status, index, type, body: masked.includes('"nodes":') ? unordered(masked) : masked };
+  const masked = maskVariableParts(body ?? '');
+  return { status, index, type, body: masked.includes('"nodes":') ? sortNodes(masked) : masked };
 }
 
 /** Without `sorted`, etcd lists nodes in hash order. */
-function unordered(listing: string): unknown {
+function sortNodes(listing: string): unknown {
   return JSON.parse(listing, (name, value: unknown) => {
     return name === 'nodes' && Array.isArray(value)
       ? value.map((node) => JSON.stringify(node)).sort()
@@ -100,7 +103,7 @@ function unordered(listing: string): unknown {
   });
 }
 
-function withoutTimes(body: string): string {
+function maskVariableParts(body: string): string {
   return (
     body
       // In a redirect, Corral has decoded invalid UTF-8 to U+FFFD.
@@ -110,7 +113,7 @@ function withoutTimes(body: string): string {
   );
 }
 
-function isWatch(asked: Asked, response: IncomingMessage): boolean {
-  const mayWait = asked.method === 'GET' && asked.path.includes('wait=');
+function isWatch(spec: Asked, response: IncomingMessage): boolean {
+  const mayWait = spec.method === 'GET' && spec.path.includes('wait=');
   return mayWait && response.statusCode === 200;
 }

@@ -8,7 +8,7 @@ import { formType } from '../support/exchange.js';
 
 const methods = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD'] as const;
 const rareMethods = ['PATCH', 'OPTIONS', 'TRACE', 'PROPFIND', 'PURGE', 'SEARCH'] as const;
-const names = [
+const keyNames = [
   'a',
   'b',
   'c',
@@ -88,7 +88,7 @@ const parameters: Readonly<Record<string, readonly string[]>> = {
   '%zz': ['1'],
 };
 const parameterNames = Object.keys(parameters).concat('__proto__');
-const types = [
+const contentTypes = [
   'text/plain',
   'application/json',
   'multipart/form-data',
@@ -127,8 +127,11 @@ const headers: readonly (readonly [string, string])[] = [
  * Returns the requests that delete everything that random requests may have created. `listedKeys`
  * are the keys that the store lists.
  */
-export function sweep(shown: readonly string[]): readonly Asked[] {
-  const paths = [...names.slice().sort(), ...shown.filter((key) => /^\/\d+$/.test(key)).sort()];
+export function sweep(listedKeys: readonly string[]): readonly Asked[] {
+  const paths = [
+    ...keyNames.slice().sort(),
+    ...listedKeys.filter((key) => /^\/\d+$/.test(key)).sort(),
+  ];
   return paths.map((name) => ({
     method: 'DELETE',
     path: `/v2/keys/${name.replace(/^\//, '')}?recursive=true`,
@@ -140,14 +143,15 @@ export function randomRequest(prng: Prng, index: number): Asked {
   const method = prng.below(25) === 0 ? pick(prng, rareMethods) : pick(prng, methods);
   const query = prng.below(3) === 0 ? '' : `?${randomPairs(prng, index)}`;
   const path = (prng.below(12) === 0 ? pick(prng, otherPaths) : randomKey(prng)) + query;
-  const more: Record<string, string> = {};
+  const requestHeaders: Record<string, string> = {};
   for (let i = prng.below(8) - 5; i > 0; i -= 1) {
     const [name, value] = pick(prng, headers);
-    more[name] = value;
+    requestHeaders[name] = value;
   }
-  if (prng.below(3) === 0) return { method, path, headers: more };
-  if (prng.below(10) > 0) more['Content-Type'] = prng.below(6) ? formType : pick(prng, types);
-  return { method, path, headers: more, body: randomBody(prng, index) };
+  if (prng.below(3) === 0) return { method, path, headers: requestHeaders };
+  if (prng.below(10) > 0)
+    requestHeaders['Content-Type'] = prng.below(6) ? formType : pick(prng, contentTypes);
+  return { method, path, headers: requestHeaders, body: randomBody(prng, index) };
 }
 
 function randomKey(prng: Prng): string {
@@ -156,7 +160,7 @@ function randomKey(prng: Prng): string {
   const segments = Array.from({ length: prng.below(4) }, () =>
     prng.below(25) === 0
       ? pick(prng, oddSegments)
-      : pick(prng, names.slice(0, prng.below(2) ? 5 : undefined)),
+      : pick(prng, keyNames.slice(0, prng.below(2) ? 5 : undefined)),
   );
   const slash = prng.below(10) === 0 ? '/' : '';
   return [prefix, ...segments].join('/') + slash;
@@ -184,8 +188,8 @@ function randomBody(prng: Prng, index: number): string {
   return randomPairs(prng, index);
 }
 
-function pick<T>(prng: Prng, from: readonly T[]): T {
-  const chosen = from[prng.below(from.length)];
+function pick<T>(prng: Prng, choices: readonly T[]): T {
+  const chosen = choices[prng.below(choices.length)];
   if (chosen === undefined) throw new Error('nothing to choose from');
   return chosen;
 }

@@ -9,14 +9,14 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { sharedCluster } from '../support/etcd2.js';
 import { form, get } from '../support/exchange.js';
 
-const asked = Number(process.env['HOSTILE_CLIENTS'] ?? 1_500);
-const descriptors = (await processFigures()).get('process_max_fds') ?? Infinity;
-const clients = Math.min(asked, descriptors - 500);
+const requestedClients = Number(process.env['HOSTILE_CLIENTS'] ?? 1_500);
+const descriptorLimit = (await processFigures()).get('process_max_fds') ?? Infinity;
+const clientCount = Math.min(requestedClients, descriptorLimit - 500);
 
-console.log(`hostile clients: ${clients} (HOSTILE_CLIENTS; ${descriptors} descriptors)`);
+console.log(`hostile clients: ${clientCount} (HOSTILE_CLIENTS; ${descriptorLimit} descriptors)`);
 // Long timeouts, because a busy machine may stall the leader for a second regardless of these clients.
-const patient = ['-heartbeat-interval', '500', '-election-timeout', '10000'];
-const { plan } = sharedCluster(...patient);
+const longTimeoutArgs = ['-heartbeat-interval', '500', '-election-timeout', '10000'];
+const { plan } = sharedCluster(...longTimeoutArgs);
 
 /** Opens `count` connections, round-robin across the members, and sends `text` on each. */
 async function dialMany(count: number, text: string): Promise<readonly Socket[]> {
@@ -25,21 +25,21 @@ async function dialMany(count: number, text: string): Promise<readonly Socket[]>
     for (const socket of sockets) socket.destroy();
   });
   while (sockets.length < count) {
-    const some = Array.from({ length: Math.min(200, count - sockets.length) }, (_, i) => {
+    const batch = Array.from({ length: Math.min(200, count - sockets.length) }, (_, i) => {
       const { port } = new URL(plan[i % plan.length]!.url);
       const socket = connect(Number(port), '127.0.0.1');
       socket.on('error', () => undefined);
       socket.write(text);
       return socket;
     });
-    sockets.push(...some);
-    await Promise.all(some.map((socket) => once(socket, 'connect')));
+    sockets.push(...batch);
+    await Promise.all(batch.map((socket) => once(socket, 'connect')));
   }
   return sockets;
 }
 
 /** Returns one metric's value from each member. */
-function figures(name: string): Promise<readonly number[]> {
+function fetchMetric(name: string): Promise<readonly number[]> {
   const pattern = new RegExp(`^${name} (\\S+)$`, 'm');
   return Promise.all(
     plan.map(async ({ url }) => Number(pattern.exec((await get(url, '/metrics')).body)?.[1])),
@@ -49,8 +49,8 @@ function figures(name: string): Promise<readonly number[]> {
 /** Sends `count` writes to each member. */
 async function writeEverywhere(count: number): Promise<void> {
   for (let i = 0; i < count * plan.length; i += 1) {
-    const answer = await form(plan[i % plan.length]!.url, 'PUT', '/v2/keys/other', `value=${i}`);
-    expect([200, 201]).toContain(answer.status);
+    const response = await form(plan[i % plan.length]!.url, 'PUT', '/v2/keys/other', `value=${i}`);
+    expect([200, 201]).toContain(response.status);
   }
 }
 
@@ -59,15 +59,15 @@ describe('a cluster under hostile clients', () => {
     'keeps serving and keeps its leader while requests arrive byte by byte',
     { timeout: 120_000 },
     async () => {
-      const leaders = await figures('etcd_server_leader_changes_seen_total');
-      const slow = await dialMany(clients, 'GET /v2/keys HTTP/1.1\r\nX: ');
+      const leaderChanges = await fetchMetric('etcd_server_leader_changes_seen_total');
+      const slowClients = await dialMany(clientCount, 'GET /v2/keys HTTP/1.1\r\nX: ');
 
       for (let round = 0; round < 5; round += 1) {
-        for (const socket of slow) socket.write('x');
+        for (const socket of slowClients) socket.write('x');
         await writeEverywhere(5);
       }
 
-      expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
+      expect(await fetchMetric('etcd_server_leader_changes_seen_total')).toEqual(leaderChanges);
     },
   );
 
@@ -75,43 +75,54 @@ describe('a cluster under hostile clients', () => {
     'keeps serving with bounded memory despite many watchers and stalled readers',
     { timeout: 240_000 },
     async () => {
-      const leaders = await figures('etcd_server_leader_changes_seen_total');
-      const before = await figures('process_resident_memory_bytes');
-      const stoppedCount = 30;
-      const stream = 'GET /v2/keys/big?wait=true&stream=true HTTP/1.1\r\nHost: a\r\n\r\n';
-      const stopped = await dialMany(stoppedCount, stream);
-      for (const socket of stopped) socket.pause();
-      const watch = 'GET /v2/keys/seen?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
-      const watchers = await dialMany(clients, watch);
-      let told = 0;
+      const leaderChanges = await fetchMetric('etcd_server_leader_changes_seen_total');
+      const before = await fetchMetric('process_resident_memory_bytes');
+      const stalledCount = 30;
+      const streamRequest = 'GET /v2/keys/big?wait=true&stream=true HTTP/1.1\r\nHost: a\r\n\r\n';
+      const stalledReaders = await dialMany(stalledCount, streamRequest);
+      for (const socket of stalledReaders) socket.pause();
+      const watchRequest = 'GET /v2/keys/seen?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
+      const watchers = await dialMany(clientCount, watchRequest);
+      let notifiedCount = 0;
       for (const socket of watchers) {
         let text = '';
         socket.on('data', (chunk: Buffer) => {
-          const had = text.includes('"value":"now"');
+          const wasNotified = text.includes('"value":"now"');
           text += chunk.toString('latin1');
-          if (!had && text.includes('"value":"now"')) told += 1;
+          if (!wasNotified && text.includes('"value":"now"')) notifiedCount += 1;
         });
       }
-      const countOf = async (): Promise<number> =>
-        (await figures('etcd_store_watchers')).reduce((sum, count) => sum + count, 0);
-      const isThere = async (count: number): Promise<true | undefined> =>
-        (await countOf()) === count ? true : undefined;
-      const wait = { timeoutMs: 60_000, clock: systemClock };
-      await poll(() => isThere(clients + stoppedCount), { ...wait, what: 'all watchers' });
+      const countWatchers = async (): Promise<number> =>
+        (await fetchMetric('etcd_store_watchers')).reduce((sum, count) => sum + count, 0);
+      const hasWatcherCount = async (count: number): Promise<true | undefined> =>
+        (await countWatchers()) === count ? true : undefined;
+      const pollOptions = { timeoutMs: 60_000, clock: systemClock };
+      await poll(() => hasWatcherCount(clientCount + stalledCount), {
+        ...pollOptions,
+        what: 'all watchers',
+      });
 
       await form(plan[0]!.url, 'PUT', '/v2/keys/seen', 'value=now');
-      await poll(() => (told === clients ? true : undefined), { ...wait, what: 'the event' });
-      const large = `value=${'x'.repeat(1024 * 1024)}`;
-      for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', large);
+      await poll(() => (notifiedCount === clientCount ? true : undefined), {
+        ...pollOptions,
+        what: 'the event',
+      });
+      const largeForm = `value=${'x'.repeat(1024 * 1024)}`;
+      for (let i = 0; i < 16; i += 1) await form(plan[0]!.url, 'PUT', '/v2/keys/big', largeForm);
       // Clients that do not read are disconnected, and can resume by index.
-      await poll(() => isThere(0), { ...wait, what: 'the stalled readers to be disconnected' });
+      await poll(() => hasWatcherCount(0), {
+        ...pollOptions,
+        what: 'the stalled readers to be disconnected',
+      });
       await writeEverywhere(5);
 
-      const after = await figures('process_resident_memory_bytes');
-      const grown = Math.max(...after.map((bytes, i) => bytes - (before[i] ?? 0)));
-      console.log(`hostile clients: memory grew by ${Math.round(grown / 2 ** 20)} MiB per member`);
-      expect(grown).toBeLessThan(300 * 2 ** 20 + (clients / plan.length) * 40_000);
-      expect(await figures('etcd_server_leader_changes_seen_total')).toEqual(leaders);
+      const after = await fetchMetric('process_resident_memory_bytes');
+      const growthBytes = Math.max(...after.map((bytes, i) => bytes - (before[i] ?? 0)));
+      console.log(
+        `hostile clients: memory grew by ${Math.round(growthBytes / 2 ** 20)} MiB per member`,
+      );
+      expect(growthBytes).toBeLessThan(300 * 2 ** 20 + (clientCount / plan.length) * 40_000);
+      expect(await fetchMetric('etcd_server_leader_changes_seen_total')).toEqual(leaderChanges);
     },
   );
 });

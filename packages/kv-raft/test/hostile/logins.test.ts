@@ -20,14 +20,14 @@ beforeEach(async () => {
 });
 afterEach(() => member[Symbol.asyncDispose]());
 
-function basic(password: string): string {
+function basicAuth(password: string): string {
   return `Basic ${Buffer.from(`root:${password}`).toString('base64')}`;
 }
 
 function login(password: string, localAddress: string, agent?: Agent): Promise<number> {
   return new Promise((resolve, reject) => {
     const { hostname, port } = new URL(member.url);
-    const headers = { Authorization: basic(password) };
+    const headers = { Authorization: basicAuth(password) };
     const options = { host: hostname, port, path: '/v2/auth/users', headers, localAddress };
     const request = httpRequest({ ...options, agent: agent ?? false }, (response) => {
       response.resume();
@@ -41,15 +41,15 @@ function login(password: string, localAddress: string, agent?: Agent): Promise<n
 describe('a login with the right password', () => {
   it('succeeds during a flood of guesses from another address', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 100 });
-    let isOver = false;
+    let isStopped = false;
     let guesses = 0;
-    const guess = async (): Promise<void> => {
-      while (!isOver) {
+    const guessRepeatedly = async (): Promise<void> => {
+      while (!isStopped) {
         guesses += 1;
         await login(`guess${guesses}`, '127.0.0.2', agent).catch(() => undefined);
       }
     };
-    const flood = Array.from({ length: 12 }, guess);
+    const flood = Array.from({ length: 12 }, guessRepeatedly);
     await poll(() => (guesses > 30 ? true : undefined), {
       what: 'the flood',
       timeoutMs: 20_000,
@@ -58,7 +58,7 @@ describe('a login with the right password', () => {
 
     const status = await login('right', '127.0.0.1');
 
-    isOver = true;
+    isStopped = true;
     agent.destroy();
     await Promise.all(flood);
     expect(status).toBe(200);
@@ -68,12 +68,12 @@ describe('a login with the right password', () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     socket.on('error', () => undefined);
     const closed = once(socket, 'close');
-    const lines = Array.from({ length: 1_100 }, (_, i) => {
-      const head = `GET /v2/auth/users HTTP/1.1\r\nHost: a\r\nAuthorization: ${basic(`guess${i}`)}`;
+    const requests = Array.from({ length: 1_100 }, (_, i) => {
+      const head = `GET /v2/auth/users HTTP/1.1\r\nHost: a\r\nAuthorization: ${basicAuth(`guess${i}`)}`;
       return `${head}\r\n\r\n`;
     });
 
-    socket.write(lines.join(''));
+    socket.write(requests.join(''));
     socket.resume();
     await closed;
 

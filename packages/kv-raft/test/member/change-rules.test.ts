@@ -9,18 +9,18 @@ import type { ChangeKind, KnownMembers, WantedChange } from '../../src/member/ch
  * Parses a list of member IDs. A "?" suffix marks a member that has not started, and a "~" prefix
  * marks a learner.
  */
-function members(text: string): KnownMembers {
-  const list = text.split(' ').map((word): Member => {
-    const id = word.replace(/[?~]/g, '');
-    const name = word.includes('?') ? '' : `name-${id}`;
+function parseMembers(text: string): KnownMembers {
+  const list = text.split(' ').map((token): Member => {
+    const id = token.replace(/[?~]/g, '');
+    const name = token.includes('?') ? '' : `name-${id}`;
     const member = { id, name, peerUrls: [`http://${id}:2380`, `http://${id}`], clientUrls: [] };
-    return word.startsWith('~') ? { ...member, isLearner: true } : member;
+    return token.startsWith('~') ? { ...member, isLearner: true } : member;
   });
   const get = (id: string): Member | undefined => list.find((member) => member.id === id);
   return { get, list: () => list, removed: new Set(['e9']) };
 }
 
-const wanted = (kind: ChangeKind, id: string, url = `http://${id}:2380`): WantedChange => ({
+const makeChange = (kind: ChangeKind, id: string, url = `http://${id}:2380`): WantedChange => ({
   kind,
   id,
   peerUrls: ['http://new', url],
@@ -45,18 +45,18 @@ describe('membership change validation', () => {
     ['update', 'a1', 'http://a1', undefined],
     ['addLearner', 'd4', 'http://d4', undefined],
     ['promote', 'a1', 'http://a1', 'votes-already'],
-  ])('checks %s of %s with URL %s (rejection: %s)', (kind, id, url, why) => {
-    const refusal = whyNot(wanted(kind, id, url), members('a1 b2'));
+  ])('checks %s of %s with URL %s (rejection: %s)', (kind, id, url, expected) => {
+    const rejection = whyNot(makeChange(kind, id, url), parseMembers('a1 b2'));
 
-    expect(refusal?.kind === 'learner' ? refusal.problem : refusal?.kind).toBe(why);
+    expect(rejection?.kind === 'learner' ? rejection.problem : rejection?.kind).toBe(expected);
   });
 
   it('rejects a second learner, but allows promoting or updating the first and adding a voter', () => {
-    const one = members('a1 ~l4');
-    const why = (kind: ChangeKind, id: string) => whyNot(wanted(kind, id), one);
+    const members = parseMembers('a1 ~l4');
+    const validate = (kind: ChangeKind, id: string) => whyNot(makeChange(kind, id), members);
 
-    expect(why('addLearner', 'd5')).toEqual({ kind: 'learner', problem: 'too-many' });
-    expect([why('promote', 'l4'), why('add', 'd5'), why('update', 'l4')]).toEqual([
+    expect(validate('addLearner', 'd5')).toEqual({ kind: 'learner', problem: 'too-many' });
+    expect([validate('promote', 'l4'), validate('add', 'd5'), validate('update', 'l4')]).toEqual([
       undefined,
       undefined,
       undefined,
@@ -71,14 +71,23 @@ describe('membership change validation', () => {
     ['~l4', 0, 'remove', true],
   ] as const)(
     'checks learner %s with %s of 100 entries for %s (allowed: %s)',
-    (who, match, kind, may) => {
-      const of = { next: 0, state: 'replicate', inflight: 0, recentlyActive: true } as const;
-      const progress = new Map(match === undefined ? [] : [['l4', { match, ...of }]]);
+    (learnerSpec, match, kind, isAllowed) => {
+      const progressDefaults = {
+        next: 0,
+        state: 'replicate',
+        inflight: 0,
+        recentlyActive: true,
+      } as const;
+      const progress = new Map(match === undefined ? [] : [['l4', { match, ...progressDefaults }]]);
       const core = { status: () => ({ progress, lastIndex: 100 }) };
 
-      const refusal = whyNotReady(wanted(kind, 'l4'), members(`a1 ${who}`), core);
+      const rejection = whyNotReady(
+        makeChange(kind, 'l4'),
+        parseMembers(`a1 ${learnerSpec}`),
+        core,
+      );
 
-      expect(refusal).toEqual(may ? undefined : { kind: 'learner', problem: 'not-ready' });
+      expect(rejection).toEqual(isAllowed ? undefined : { kind: 'learner', problem: 'not-ready' });
     },
   );
 });
@@ -103,11 +112,11 @@ describe('the check for enough started members', () => {
     ['a1? b2? ~l4', 'remove', 'l4', undefined],
     ['a1? b2?', 'update', 'a1', undefined],
     ['a1? b2?', 'addLearner', 'l4', undefined],
-  ])('checks cluster [%s] for %s of %s (rejection: %s)', (all, kind, id, why) => {
-    const reason = `re-configuration failed due to not enough started members: ${why}`;
+  ])('checks cluster [%s] for %s of %s (rejection: %s)', (memberSpec, kind, id, expected) => {
+    const reason = `re-configuration failed due to not enough started members: ${expected}`;
 
-    expect(whyUnsafe(wanted(kind, id), members(all))).toEqual(
-      why === undefined ? undefined : { kind: 'unsafe', reason },
+    expect(whyUnsafe(makeChange(kind, id), parseMembers(memberSpec))).toEqual(
+      expected === undefined ? undefined : { kind: 'unsafe', reason },
     );
   });
 });
@@ -173,11 +182,21 @@ describe('the check for enough members connected for five seconds', () => {
     ['a1 b2 ~l4', 'remove', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2 ~l4', 'promote', 'l4', undefined, { l4: 9e3 }],
     ['a1 b2', 'update', 'b2', undefined, { b2: 1 }],
-  ])('checks cluster [%s] for %s of %s (rejection: %s)', (all, kind, id, why, heldMs) => {
-    const refusal = whyUnhealthy(wanted(kind, id), members(all), 'a1', (one) => heldMs[one]);
+  ])(
+    'checks cluster [%s] for %s of %s (rejection: %s)',
+    (memberSpec, kind, id, expected, uptimesMs) => {
+      const rejection = whyUnhealthy(
+        makeChange(kind, id),
+        parseMembers(memberSpec),
+        'a1',
+        (peerId) => uptimesMs[peerId],
+      );
 
-    expect(refusal).toEqual(
-      why === undefined ? undefined : { kind: 'unhealthy', reason: `unhealthy cluster: ${why}` },
-    );
-  });
+      expect(rejection).toEqual(
+        expected === undefined
+          ? undefined
+          : { kind: 'unhealthy', reason: `unhealthy cluster: ${expected}` },
+      );
+    },
+  );
 });

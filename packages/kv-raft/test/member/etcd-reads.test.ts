@@ -6,7 +6,7 @@ import { MemberMetrics } from '../../src/member/member-metrics.js';
 
 const ok = 'ok';
 
-class Reader {
+class Fixture {
   readonly clock = new ManualClock();
   /** The round of each ReadIndex request sent, including retries. */
   readonly asked: number[] = [];
@@ -36,7 +36,7 @@ class Reader {
   /** The values of the `readsFailed` and `readsSlow` metrics. */
   get counted(): readonly (string | undefined)[] {
     const { readsFailed, readsSlow } = this.metrics;
-    return [readsFailed, readsSlow].map((one) => one.render().at(-1)?.split(' ')[1]);
+    return [readsFailed, readsSlow].map((counter) => counter.render().at(-1)?.split(' ')[1]);
   }
 
   /** Returns the outcomes since the last call. */
@@ -48,96 +48,96 @@ class Reader {
 
 describe('EtcdReads', () => {
   it('shares one request among concurrent reads, and the next among later reads', async () => {
-    const reader = new Reader();
-    reader.reads.flush();
-    reader.read('a', 'b');
-    reader.read('c');
-    reader.read('d');
-    expect(reader.asked).toEqual([1]);
+    const fixture = new Fixture();
+    fixture.reads.flush();
+    fixture.read('a', 'b');
+    fixture.read('c');
+    fixture.read('d');
+    expect(fixture.asked).toEqual([1]);
 
-    reader.reads.confirm(2, 1);
-    expect(await reader.told()).toEqual([]);
-    reader.reads.confirm(1, 5);
-    expect(await reader.told()).toEqual(['a ok', 'b ok']);
-    expect(reader.asked).toEqual([1, 2]);
-    reader.reads.confirm(2, 5);
-    expect(await reader.told()).toEqual(['c ok', 'd ok']);
-    reader.reads.applied();
-    expect([await reader.told(), reader.asked]).toEqual([[], [1, 2]]);
+    fixture.reads.confirm(2, 1);
+    expect(await fixture.told()).toEqual([]);
+    fixture.reads.confirm(1, 5);
+    expect(await fixture.told()).toEqual(['a ok', 'b ok']);
+    expect(fixture.asked).toEqual([1, 2]);
+    fixture.reads.confirm(2, 5);
+    expect(await fixture.told()).toEqual(['c ok', 'd ok']);
+    fixture.reads.applied();
+    expect([await fixture.told(), fixture.asked]).toEqual([[], [1, 2]]);
   });
 
   it('waits for the first confirmed index to be applied, despite a leader change or timeout', async () => {
-    const reader = new Reader();
-    reader.read('a');
-    reader.reads.confirm(1, 7);
-    reader.reads.confirm(1, 9);
-    reader.reads.leaderChanged();
-    reader.reads.fail();
-    await reader.clock.advance(8_000);
-    reader.reads.expire();
-    reader.applied = 6;
-    reader.reads.applied();
-    expect([await reader.told(), reader.asked]).toEqual([[], [1]]);
+    const fixture = new Fixture();
+    fixture.read('a');
+    fixture.reads.confirm(1, 7);
+    fixture.reads.confirm(1, 9);
+    fixture.reads.leaderChanged();
+    fixture.reads.fail();
+    await fixture.clock.advance(8_000);
+    fixture.reads.expire();
+    fixture.applied = 6;
+    fixture.reads.applied();
+    expect([await fixture.told(), fixture.asked]).toEqual([[], [1]]);
 
-    reader.applied = 7;
-    reader.reads.applied();
+    fixture.applied = 7;
+    fixture.reads.applied();
 
-    expect(await reader.told()).toEqual(['a ok']);
+    expect(await fixture.told()).toEqual(['a ok']);
   });
 
   it('retries every 500 ms until the request times out', async () => {
-    const reader = new Reader();
-    reader.reads.expire();
-    await reader.clock.advance(3);
-    reader.read('a');
-    const asked: number[] = [];
+    const fixture = new Fixture();
+    fixture.reads.expire();
+    await fixture.clock.advance(3);
+    fixture.read('a');
+    const requestCounts: number[] = [];
     for (const ms of [499, 1, 499, 1, 5_999]) {
-      await reader.clock.advance(ms);
-      reader.reads.expire();
-      asked.push(reader.asked.length);
+      await fixture.clock.advance(ms);
+      fixture.reads.expire();
+      requestCounts.push(fixture.asked.length);
     }
-    expect([await reader.told(), asked]).toEqual([[], [1, 2, 2, 3, 4]]);
+    expect([await fixture.told(), requestCounts]).toEqual([[], [1, 2, 2, 3, 4]]);
 
-    await reader.clock.advance(1);
-    reader.reads.expire();
+    await fixture.clock.advance(1);
+    fixture.reads.expire();
 
-    expect([await reader.told(), reader.asked]).toEqual([['a E_RAFT_TIMEOUT'], [1, 1, 1, 1]]);
-    expect(reader.counted).toEqual(['0', '1']);
+    expect([await fixture.told(), fixture.asked]).toEqual([['a E_RAFT_TIMEOUT'], [1, 1, 1, 1]]);
+    expect(fixture.counted).toEqual(['0', '1']);
   });
 
   it('fails only the first read on a leader change, then all reads that shared the next request', async () => {
-    const reader = new Reader();
-    reader.reads.leaderChanged();
-    reader.read('a', 'b');
-    reader.read('c');
+    const fixture = new Fixture();
+    fixture.reads.leaderChanged();
+    fixture.read('a', 'b');
+    fixture.read('c');
 
-    reader.reads.leaderChanged();
-    expect([await reader.told(), reader.asked]).toEqual([['a E_RAFT_LEADER_CHANGED'], [1, 2]]);
-    reader.read('d');
-    reader.reads.leaderChanged();
-    expect(await reader.told()).toEqual(['b E_RAFT_LEADER_CHANGED', 'c E_RAFT_LEADER_CHANGED']);
+    fixture.reads.leaderChanged();
+    expect([await fixture.told(), fixture.asked]).toEqual([['a E_RAFT_LEADER_CHANGED'], [1, 2]]);
+    fixture.read('d');
+    fixture.reads.leaderChanged();
+    expect(await fixture.told()).toEqual(['b E_RAFT_LEADER_CHANGED', 'c E_RAFT_LEADER_CHANGED']);
 
-    reader.reads.confirm(3, 1);
-    expect([await reader.told(), reader.asked]).toEqual([['d ok'], [1, 2, 3]]);
-    expect(reader.counted).toEqual(['2', '0']);
+    fixture.reads.confirm(3, 1);
+    expect([await fixture.told(), fixture.asked]).toEqual([['d ok'], [1, 2, 3]]);
+    expect(fixture.counted).toEqual(['2', '0']);
 
     // A duplicate response counts as a slow read.
-    reader.reads.confirm(3, 1);
-    expect(reader.counted).toEqual(['2', '1']);
+    fixture.reads.confirm(3, 1);
+    expect(fixture.counted).toEqual(['2', '1']);
   });
 
   it('fails all reads on shutdown and sends no further requests', async () => {
-    const reader = new Reader();
-    reader.reads.failAll('E_RAFT_STOPPED');
-    reader.read('a');
-    reader.read('b');
+    const fixture = new Fixture();
+    fixture.reads.failAll('E_RAFT_STOPPED');
+    fixture.read('a');
+    fixture.read('b');
 
-    reader.reads.failAll('E_RAFT_STOPPED');
-    await reader.clock.advance(1_000);
-    reader.reads.expire();
-    reader.reads.flush();
+    fixture.reads.failAll('E_RAFT_STOPPED');
+    await fixture.clock.advance(1_000);
+    fixture.reads.expire();
+    fixture.reads.flush();
 
-    expect(await reader.told()).toEqual(['a E_RAFT_STOPPED', 'b E_RAFT_STOPPED']);
-    expect(reader.asked).toEqual([1]);
+    expect(await fixture.told()).toEqual(['a E_RAFT_STOPPED', 'b E_RAFT_STOPPED']);
+    expect(fixture.asked).toEqual([1]);
   });
 });

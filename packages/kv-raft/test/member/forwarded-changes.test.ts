@@ -12,45 +12,47 @@ const change: ChangeRequest = {
   session: 9,
   sequence: 3,
 };
-const bytes = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
+const encodeJson = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
 
-class Setup {
+class Fixture {
   readonly lines: string[] = [];
   readonly sent: HostMessage[] = [];
   connected = true;
-  refuse: (refusal: MemberRefusal) => void = () => undefined;
+  refuse: (rejection: MemberRefusal) => void = () => undefined;
   readonly forwarded = new ForwardedChanges({
     transport: {
       connected: () => this.connected,
       sendHost: (_to, message) => this.sent.push(message),
     },
     changes: {
-      take: (request, answer) => {
+      take: (request, reject) => {
         this.lines.push(JSON.stringify(request));
-        this.refuse = answer;
+        this.refuse = reject;
       },
-      refused: (id, refusal) => this.lines.push(`rejected ${id}: ${refusal.kind}`),
+      refused: (id, rejection) => this.lines.push(`rejected ${id}: ${rejection.kind}`),
     },
   });
 
   take(value: unknown): void {
-    this.forwarded.take('b2', { kind: 'proposeChange', requestId: 3, change: bytes(value) });
+    this.forwarded.take('b2', { kind: 'proposeChange', requestId: 3, change: encodeJson(value) });
   }
 }
 
 describe('ForwardedChanges on a follower', () => {
   it('sends a change only while the leader is connected', () => {
-    const setup = new Setup();
-    setup.connected = false;
-    const early = setup.forwarded.send('b2', change);
-    setup.connected = true;
+    const fixture = new Fixture();
+    fixture.connected = false;
+    const whileDisconnected = fixture.forwarded.send('b2', change);
+    fixture.connected = true;
 
-    expect([early, setup.forwarded.send('b2', change)]).toEqual([false, true]);
-    expect(setup.sent).toEqual([{ kind: 'proposeChange', requestId: 3, change: bytes(change) }]);
+    expect([whileDisconnected, fixture.forwarded.send('b2', change)]).toEqual([false, true]);
+    expect(fixture.sent).toEqual([
+      { kind: 'proposeChange', requestId: 3, change: encodeJson(change) },
+    ]);
   });
 
   it('reports a rejection only for a response with an error', () => {
-    const { forwarded, lines } = new Setup();
+    const { forwarded, lines } = new Fixture();
     const error = { code: 'x', message: '{"kind":"not-found"}' };
     forwarded.answered({ kind: 'changeAnswer', requestId: 2, error: undefined });
     forwarded.answered({ kind: 'changeAnswer', requestId: 3, error });
@@ -61,19 +63,19 @@ describe('ForwardedChanges on a follower', () => {
 
 describe('ForwardedChanges on the leader', () => {
   it('drops unknown fields from a change', () => {
-    const setup = new Setup();
-    setup.take({ ...change, more: 1 });
+    const fixture = new Fixture();
+    fixture.take({ ...change, more: 1 });
 
-    expect(setup.lines).toEqual([JSON.stringify(change)]);
+    expect(fixture.lines).toEqual([JSON.stringify(change)]);
   });
 
   it('responds when a change is rejected', () => {
-    const setup = new Setup();
-    setup.take(change);
-    setup.refuse({ kind: 'id-exists' });
+    const fixture = new Fixture();
+    fixture.take(change);
+    fixture.refuse({ kind: 'id-exists' });
 
     const error = { code: 'id-exists', message: '{"kind":"id-exists"}' };
-    expect(setup.sent).toEqual([{ kind: 'changeAnswer', requestId: 3, error }]);
+    expect(fixture.sent).toEqual([{ kind: 'changeAnswer', requestId: 3, error }]);
   });
 
   it.each([
@@ -89,9 +91,9 @@ describe('ForwardedChanges on the leader', () => {
     { ...change, session: 'x' },
     { ...change, sequence: 0.5 },
   ])('throws on a malformed change: %o', (value) => {
-    const setup = new Setup();
+    const fixture = new Fixture();
 
-    expect(() => setup.take(value)).toThrow('not a change of membership');
-    expect(setup.lines).toEqual([]);
+    expect(() => fixture.take(value)).toThrow('not a change of membership');
+    expect(fixture.lines).toEqual([]);
   });
 });

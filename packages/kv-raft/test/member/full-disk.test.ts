@@ -6,39 +6,39 @@ import { FullDisk } from '../../src/member/full-disk.js';
 it('transfers leadership when the disk fills up, and retries only while a save is blocked', async () => {
   const log = new RecordingLog();
   const host = { isSaving: false };
-  let tell: (state: 'full' | 'ok') => void = () => undefined;
-  const ends: (() => void)[] = [];
+  let reportSpace: (state: 'full' | 'ok') => void = () => undefined;
+  const transferResolvers: (() => void)[] = [];
   const disk = new FullDisk({
-    storage: { onSpace: (listener) => void (tell = listener) },
+    storage: { onSpace: (listener) => void (reportSpace = listener) },
     logger: log,
     host,
-    leadElsewhere: () => new Promise((resolve) => void ends.push(resolve)),
+    leadElsewhere: () => new Promise((resolve) => void transferResolvers.push(resolve)),
   });
-  const asked: number[] = [];
+  const transferCounts: number[] = [];
   const tick = (isSaving: boolean): void => {
     host.isSaving = isSaving;
     disk.tick();
-    asked.push(ends.length);
+    transferCounts.push(transferResolvers.length);
   };
-  const end = async (): Promise<void> => {
-    ends.at(-1)?.();
+  const finishTransfer = async (): Promise<void> => {
+    transferResolvers.at(-1)?.();
     await new Promise((resolve) => setImmediate(resolve));
   };
 
   tick(true);
   expect(disk.isFull).toBe(false);
-  tell('full');
-  expect([disk.isFull, ends.length]).toEqual([true, 1]);
+  reportSpace('full');
+  expect([disk.isFull, transferResolvers.length]).toEqual([true, 1]);
   tick(true);
-  await end();
+  await finishTransfer();
   tick(false);
   tick(true);
-  await end();
-  tell('ok');
+  await finishTransfer();
+  reportSpace('ok');
   expect(disk.isFull).toBe(false);
   tick(true);
 
-  expect(asked, 'transfers started after each tick').toEqual([0, 1, 1, 2, 2]);
+  expect(transferCounts, 'transfers started after each tick').toEqual([0, 1, 1, 2, 2]);
   expect(log.lines.map(({ message }) => message)).toEqual([
     'disk is full: writes are refused',
     'disk has space again',

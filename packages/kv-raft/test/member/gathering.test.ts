@@ -8,76 +8,79 @@ const mebibyte = 1024 * 1024;
 
 describe('proposal batching', () => {
   it('sends all writes that arrive during a log write in one append', async () => {
-    const three = cluster();
-    const leader = await three.leader();
-    const [follower] = await three.followers();
-    await three.outcome(three.write(leader, 'warm-up'));
-    const sent: number[] = [];
-    three.network.drops = (message, _from, to) => {
-      const entries = message.kind === 'append' && to === follower.id ? message.entries.length : 0;
-      if (entries > 0) sent.push(entries);
+    const cluster = cluster();
+    const leader = await cluster.leader();
+    const [follower] = await cluster.followers();
+    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    const appendSizes: number[] = [];
+    cluster.network.drops = (message, _from, to) => {
+      const entryCount =
+        message.kind === 'append' && to === follower.id ? message.entries.length : 0;
+      if (entryCount > 0) appendSizes.push(entryCount);
       return false;
     };
-    for (const { storage } of three.members.values()) storage.hold();
+    for (const { storage } of cluster.members.values()) storage.hold();
 
-    const asked = [three.write(leader, 'first')];
+    const writes = [cluster.write(leader, 'first')];
     for (const member of [leader, follower, leader]) {
       await turns();
-      asked.push(three.write(member, `key-${asked.length}`));
+      writes.push(cluster.write(member, `key-${writes.length}`));
     }
     await turns();
-    expect(sent, 'while the first write is being saved').toEqual([1]);
-    for (const { storage } of three.members.values()) storage.release();
+    expect(appendSizes, 'while the first write is being saved').toEqual([1]);
+    for (const { storage } of cluster.members.values()) storage.release();
 
-    expect(await three.outcome(Promise.all(asked))).toHaveLength(4);
-    expect(sent).toEqual([1, 3]);
+    expect(await cluster.outcome(Promise.all(writes))).toHaveLength(4);
+    expect(appendSizes).toEqual([1, 3]);
   });
 
   it('rejects writes once too much is uncommitted, even while the disks hang', async () => {
     const raft = { ...defaultConfig, random: seededPrng(1), maxUncommittedBytes: 4 * mebibyte };
-    const three = cluster(undefined, { raft });
-    const leader = await three.leader();
-    const [awake, hanging] = await three.followers();
-    await three.outcome(three.write(leader, 'warm-up'));
-    for (const { storage } of [leader, hanging]) storage.hold();
+    const cluster = cluster(undefined, { raft });
+    const leader = await cluster.leader();
+    const [healthy, blocked] = await cluster.followers();
+    await cluster.outcome(cluster.write(leader, 'warm-up'));
+    for (const { storage } of [leader, blocked]) storage.hold();
 
-    const asked = Array.from({ length: 8 }, async (_, i) => {
+    const writes = Array.from({ length: 8 }, async (_, i) => {
       await turns(i);
-      return three.write(awake, `key-${i}`, 'x'.repeat(mebibyte));
+      return cluster.write(healthy, `key-${i}`, 'x'.repeat(mebibyte));
     });
-    const first = await three.outcome(Promise.race(asked));
+    const firstOutcome = await cluster.outcome(Promise.race(writes));
 
-    expect(first).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+    expect(firstOutcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
   });
 
   it('does not wait for the hung disk of a reelected leader whose earlier proposals were lost', async () => {
-    const three = cluster();
-    const old = await three.leader();
-    await three.outcome(three.write(old, 'warm-up'));
-    three.network.isolate(old.id);
-    const lost = Array.from({ length: 10 }, async (_, i) => {
+    const cluster = cluster();
+    const oldLeader = await cluster.leader();
+    await cluster.outcome(cluster.write(oldLeader, 'warm-up'));
+    cluster.network.isolate(oldLeader.id);
+    const lostWrites = Array.from({ length: 10 }, async (_, i) => {
       await turns(i);
-      return three.write(old, `lost-${i}`);
+      return cluster.write(oldLeader, `lost-${i}`);
     });
-    const next = await three.leader([old.id]);
-    await three.outcome(Promise.all(lost));
-    three.network.isolate(old.id, false);
-    await three.leader();
-    const [heir] = [...three.members.values()].filter(({ id }) => id !== old.id && id !== next.id);
-    if (heir === undefined) throw new Error('no third member');
+    const newLeader = await cluster.leader([oldLeader.id]);
+    await cluster.outcome(Promise.all(lostWrites));
+    cluster.network.isolate(oldLeader.id, false);
+    await cluster.leader();
+    const [thirdMember] = [...cluster.members.values()].filter(
+      ({ id }) => id !== oldLeader.id && id !== newLeader.id,
+    );
+    if (thirdMember === undefined) throw new Error('no third member');
 
     // Hang the old leader's disk as soon as it sends the first entry of its new term.
-    three.network.drops = (message, from) => {
-      if (from === old.id && message.kind === 'append') old.storage.hold();
+    cluster.network.drops = (message, from) => {
+      if (from === oldLeader.id && message.kind === 'append') oldLeader.storage.hold();
       return false;
     };
-    await three.until('the old leader leads again', () => {
-      const { leaderId } = old.server.backend.raft;
-      if (leaderId === old.id) return true;
-      void three.member(leaderId ?? next.id).server.handOver(1_000);
+    await cluster.until('the old leader leads again', () => {
+      const { leaderId } = oldLeader.server.backend.raft;
+      if (leaderId === oldLeader.id) return true;
+      void cluster.member(leaderId ?? newLeader.id).server.handOver(1_000);
       return undefined;
     });
 
-    expect(await three.outcome(three.write(heir, 'key'))).toMatchObject({ ok: true });
+    expect(await cluster.outcome(cluster.write(thirdMember, 'key'))).toMatchObject({ ok: true });
   });
 });

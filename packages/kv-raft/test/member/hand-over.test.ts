@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { handOver, handOverTo } from '../../src/member/hand-over.js';
 
 /** A fake Raft core of a leader, with a fixed match index for each peer. d4 is not a voter. */
-class Leader {
+class FakeLeader {
   readonly clock = new ManualClock();
   readonly asked: NodeId[] = [];
   role = 'leader';
@@ -25,7 +25,7 @@ class Leader {
 
   handOver(
     connected: readonly NodeId[],
-    more: Partial<Parameters<typeof handOver>[0]> = {},
+    overrides: Partial<Parameters<typeof handOver>[0]> = {},
   ): Promise<void> {
     return handOver({
       core: this as unknown as RaftNode,
@@ -33,7 +33,7 @@ class Leader {
       clock: this.clock,
       schedule: () => void (this.scheduled += 1),
       withinMs: 100,
-      ...more,
+      ...overrides,
     });
   }
 }
@@ -50,19 +50,19 @@ describe('leadership transfer', () => {
       ['b2'],
     ],
     ['no target if no voter is connected', ['d4'], undefined, []],
-  ])('chooses %s', async (_which, connected, upSince, asked) => {
-    const leader = new Leader();
-    const since = upSince && { upSince: new Map(Object.entries(upSince)) };
+  ])('chooses %s', async (_label, connected, upSince, targets) => {
+    const leader = new FakeLeader();
+    const options = upSince && { upSince: new Map(Object.entries(upSince)) };
 
-    const over = leader.handOver(connected, since);
+    const done = leader.handOver(connected, options);
     await leader.clock.advance(100);
-    await over;
+    await done;
 
-    expect([leader.asked, leader.scheduled]).toEqual([asked, asked.length]);
+    expect([leader.asked, leader.scheduled]).toEqual([targets, targets.length]);
   });
 
   it('does nothing on a follower', async () => {
-    const leader = new Leader();
+    const leader = new FakeLeader();
     leader.role = 'follower';
 
     await leader.handOver(['b2']);
@@ -74,21 +74,21 @@ describe('leadership transfer', () => {
     ['another member is the leader', 5, undefined, { leads: true, at: 50 }],
     ['the timeout', Infinity, undefined, { leads: false, at: 100 }],
     ['the first poll that sees another leader', 5, 40, { leads: true, at: 80 }],
-  ])('waits until %s', async (_what, steps, lookMs, end) => {
-    const leader = new Leader();
+  ])('waits until %s', async (_label, stepDownAt, pollIntervalMs, expected) => {
+    const leader = new FakeLeader();
     const { clock } = leader;
     const options = { core: leader as unknown as RaftNode, clock, schedule: () => undefined };
-    const ends: unknown[] = [];
-    const look = lookMs === undefined ? {} : { lookMs };
-    void handOverTo('c3', { ...options, withinMs: 100, ...look }).then((leads) =>
-      ends.push({ leads, at: clock.now() }),
+    const results: unknown[] = [];
+    const pollOptions = pollIntervalMs === undefined ? {} : { lookMs: pollIntervalMs };
+    void handOverTo('c3', { ...options, withinMs: 100, ...pollOptions }).then((transferred) =>
+      results.push({ leads: transferred, at: clock.now() }),
     );
     for (let step = 1; step <= 30; step += 1) {
       await clock.advance(5);
-      if (step >= steps) Object.assign(leader, { role: 'follower', leader: undefined });
-      if (step >= steps + 4) leader.leader = 'c3';
+      if (step >= stepDownAt) Object.assign(leader, { role: 'follower', leader: undefined });
+      if (step >= stepDownAt + 4) leader.leader = 'c3';
     }
 
-    expect(ends).toEqual([end]);
+    expect(results).toEqual([expected]);
   });
 });

@@ -6,7 +6,7 @@ import { cluster, namesPublished, takesChanges, turns } from '../support/test-cl
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
 /** Slightly more than etcd's health interval. */
-const healthyMs = 5_100;
+const healthIntervalMs = 5_100;
 
 type Change = (member: TestMember) => Promise<MemberOutcome>;
 
@@ -19,94 +19,96 @@ const remove =
 
 const unhealthy = { ok: false, refusal: { kind: 'unhealthy' } };
 
-async function healthy(ids: readonly string[], strict = true): Promise<TestCluster> {
-  const made = cluster([...ids], { strictReconfigCheck: strict });
-  await takesChanges(made, await made.leader());
-  return made;
+async function startHealthyCluster(ids: readonly string[], strict = true): Promise<TestCluster> {
+  const cluster = cluster([...ids], { strictReconfigCheck: strict });
+  await takesChanges(cluster, await cluster.leader());
+  return cluster;
 }
 
 /** Starts three members and kills a follower. Returns the two survivors and the ID of the dead member. */
-async function oneOfThreeKilled(strict = true) {
-  const three = await healthy(['a1', 'b2', 'c3'], strict);
-  const [dead, other] = await three.followers();
-  const leader = await three.leader();
-  await three.kill(dead.id);
-  await three.clock.advance(healthyMs);
-  return { three, leader, other, dead: dead.id };
+async function killOneOfThree(strict = true) {
+  const cluster = await startHealthyCluster(['a1', 'b2', 'c3'], strict);
+  const [dead, other] = await cluster.followers();
+  const leader = await cluster.leader();
+  await cluster.kill(dead.id);
+  await cluster.clock.advance(healthIntervalMs);
+  return { three: cluster, leader, other, dead: dead.id };
 }
 
 it('rejects changes that would lose quorum, and keeps accepting writes', async () => {
-  const { three, leader, other } = await oneOfThreeKilled();
+  const { three: cluster, leader, other } = await killOneOfThree();
 
   for (const change of [remove(other.id), remove(leader.id), add, addLearner]) {
-    expect(await three.outcome(change(leader))).toMatchObject(unhealthy);
-    expect(await three.outcome(change(other))).toMatchObject(unhealthy);
+    expect(await cluster.outcome(change(leader))).toMatchObject(unhealthy);
+    expect(await cluster.outcome(change(other))).toMatchObject(unhealthy);
   }
 
   expect(leader.server.backend.members()).toHaveLength(3);
-  expect((await three.outcome(three.write(leader, 'k'))).ok).toBe(true);
+  expect((await cluster.outcome(cluster.write(leader, 'k'))).ok).toBe(true);
 });
 
 it('allows removing the dead member, and then adding a new one', async () => {
-  const { three, leader, dead } = await oneOfThreeKilled();
+  const { three: cluster, leader, dead: deadId } = await killOneOfThree();
 
-  expect(await three.outcome(remove(dead)(leader))).toMatchObject({ ok: true });
-  expect(await three.outcome(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(remove(deadId)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
 });
 
 it('allows any change without the strict reconfig check', async () => {
-  const { three, leader, other } = await oneOfThreeKilled(false);
+  const { three: cluster, leader, other } = await killOneOfThree(false);
 
-  expect(await three.outcome(add(leader))).toMatchObject({ ok: true });
-  expect(await three.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
 it('requires five seconds of connection time, as seen by the member that gets the request', async () => {
-  const five = await healthy(['a1', 'b2', 'c3', 'd5', 'e6']);
-  const leader = await five.leader();
-  const [id] = [...five.members.keys()].filter((one) => one !== leader.id);
-  const back = five.start(id!, await five.kill(id!));
-  await five.leader();
+  const cluster = await startHealthyCluster(['a1', 'b2', 'c3', 'd5', 'e6']);
+  const leader = await cluster.leader();
+  const [id] = [...cluster.members.keys()].filter((memberId) => memberId !== leader.id);
+  const restarted = cluster.start(id!, await cluster.kill(id!));
+  await cluster.leader();
 
-  expect(await five.outcome(add(back))).toMatchObject(unhealthy);
-  expect(await five.outcome(add(leader))).toMatchObject({ ok: true });
-  await five.clock.advance(healthyMs);
-  expect(await five.outcome(remove(leader.id)(back))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(add(restarted))).toMatchObject(unhealthy);
+  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
+  await cluster.clock.advance(healthIntervalMs);
+  expect(await cluster.outcome(remove(leader.id)(restarted))).toMatchObject({ ok: true });
 });
 
 it("counts a silent member as connected, because etcd's connections stay open", async () => {
-  const three = await healthy(['a1', 'b2', 'c3']);
-  const leader = await three.leader();
-  const [silent, other] = await three.followers();
+  const cluster = await startHealthyCluster(['a1', 'b2', 'c3']);
+  const leader = await cluster.leader();
+  const [silent, other] = await cluster.followers();
 
-  three.network.isolate(silent.id, true, 'silent');
-  await three.clock.advance(healthyMs);
+  cluster.network.isolate(silent.id, true, 'silent');
+  await cluster.clock.advance(healthIntervalMs);
 
-  expect(await three.outcome(add(leader))).toMatchObject({ ok: true });
-  expect(await three.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(add(leader))).toMatchObject({ ok: true });
+  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject({ ok: true });
 });
 
 it('stops counting a member after five minutes of silence', async () => {
-  const three = await healthy(['a1', 'b2', 'c3']);
-  const leader = await three.leader();
-  const [silent, other] = await three.followers();
+  const cluster = await startHealthyCluster(['a1', 'b2', 'c3']);
+  const leader = await cluster.leader();
+  const [silent, other] = await cluster.followers();
 
-  three.network.isolate(silent.id, true, 'silent');
-  await three.clock.advance(300_000);
+  cluster.network.isolate(silent.id, true, 'silent');
+  await cluster.clock.advance(300_000);
 
-  expect(await three.outcome(remove(other.id)(leader))).toMatchObject(unhealthy);
-  expect((await three.outcome(three.write(leader, 'k'))).ok).toBe(true);
+  expect(await cluster.outcome(remove(other.id)(leader))).toMatchObject(unhealthy);
+  expect((await cluster.outcome(cluster.write(leader, 'k'))).ok).toBe(true);
 });
 
 it('adds a second member immediately, but no third while one of two is down', async () => {
-  const one = cluster(['a1']);
-  await namesPublished(one, await one.leader());
-  expect(await one.outcome(add(one.member('a1')))).toMatchObject({ ok: true });
+  const singleMemberCluster = cluster(['a1']);
+  await namesPublished(singleMemberCluster, await singleMemberCluster.leader());
+  expect(await singleMemberCluster.outcome(add(singleMemberCluster.member('a1')))).toMatchObject({
+    ok: true,
+  });
 
-  const two = await healthy(['a1', 'b2']);
-  const leader = await two.leader();
-  const [id] = [...two.members.keys()].filter((name) => name !== leader.id);
-  await two.kill(id!);
+  const twoMemberCluster = await startHealthyCluster(['a1', 'b2']);
+  const leader = await twoMemberCluster.leader();
+  const [id] = [...twoMemberCluster.members.keys()].filter((name) => name !== leader.id);
+  await twoMemberCluster.kill(id!);
   await turns();
-  expect(await two.outcome(addLearner(leader))).toMatchObject(unhealthy);
+  expect(await twoMemberCluster.outcome(addLearner(leader))).toMatchObject(unhealthy);
 });

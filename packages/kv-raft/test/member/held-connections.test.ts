@@ -5,7 +5,7 @@ import { HeldConnections } from '../../src/member/held-connections.js';
 
 const silenceMs = 1_000;
 /** The rest of the five minutes for which etcd's connections survive, after `silenceMs`. */
-const restMs = 299_000;
+const graceMs = 299_000;
 
 type Step = 'up' | 'refused' | 'lost' | 'silent' | number;
 
@@ -17,35 +17,35 @@ it.each<readonly [string, readonly Step[], number | undefined]>([
   ['restarts after a reconnect', ['up', 500, 'lost', 100, 'up', 7], 7],
   ['keeps counting while the peer is silent', ['up', 500, 'silent', 300], 800],
   ['keeps counting when a silent peer reconnects', ['up', 500, 'silent', 300, 'up', 1], 801],
-  ['keeps counting until the keep-alive timeout', ['up', 1, 'silent', restMs - 1], restMs],
-  ['is undefined after the keep-alive timeout', ['up', 1, 'silent', restMs], undefined],
+  ['keeps counting until the keep-alive timeout', ['up', 1, 'silent', graceMs - 1], graceMs],
+  ['is undefined after the keep-alive timeout', ['up', 1, 'silent', graceMs], undefined],
   [
     'is not extended by a second silence report',
-    ['up', 'silent', 1, 'silent', restMs - 1],
+    ['up', 'silent', 1, 'silent', graceMs - 1],
     undefined,
   ],
   [
     'is not cut short by a second silence report',
-    ['up', 'silent', 1, 'silent', restMs - 2],
-    restMs - 1,
+    ['up', 'silent', 1, 'silent', graceMs - 2],
+    graceMs - 1,
   ],
-  ['restarts after a reconnect past the keep-alive timeout', ['up', 'silent', restMs, 'up', 5], 5],
+  ['restarts after a reconnect past the keep-alive timeout', ['up', 'silent', graceMs, 'up', 5], 5],
   [
     'gets a new keep-alive timeout after a reconnect',
-    ['up', 'silent', 9, 'up', 'silent', restMs - 1],
-    restMs + 8,
+    ['up', 'silent', 9, 'up', 'silent', graceMs - 1],
+    graceMs + 8,
   ],
   ['is undefined for a silent peer that never connected', ['silent', 5], undefined],
-])('connection uptime %s', async (_when, steps, expected) => {
+])('connection uptime %s', async (_label, steps, expected) => {
   const clock = new ManualClock();
-  const held = new HeldConnections(clock, silenceMs);
-  held.up('other');
+  const uptime = new HeldConnections(clock, silenceMs);
+  uptime.up('other');
 
   for (const step of steps) {
     if (typeof step === 'number') await clock.advance(step);
-    else if (step === 'up') held.up('b2');
-    else held.down('b2', step);
+    else if (step === 'up') uptime.up('b2');
+    else uptime.down('b2', step);
   }
 
-  expect(held.heldMs('b2')).toBe(expected);
+  expect(uptime.heldMs('b2')).toBe(expected);
 });

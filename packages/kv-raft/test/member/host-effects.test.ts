@@ -6,7 +6,7 @@ import { entryBytes } from '../../src/member/limits.js';
 import { entries, hard, memberEntry } from '../support/entries.js';
 import { ScriptedHost, textEntries } from '../support/scripted-host.js';
 
-const started = (): Promise<ScriptedHost> => new ScriptedHost().started();
+const startHost = (): Promise<ScriptedHost> => new ScriptedHost().started();
 
 const heartbeat: Message = {
   kind: 'heartbeat',
@@ -21,9 +21,9 @@ const soft = { role: 'leader', term: 3, vote: 'me', leader: 'me' } as const;
 
 describe('a RaftHost iteration', () => {
   it('sends, applies, reports reads and saves, then sends the messages that needed the save', async () => {
-    const setup = await started();
+    const fixture = await startHost();
 
-    const first = await setup.turn({
+    const firstPass = await fixture.turn({
       soft,
       entries: entries(1, 2, 1),
       hardState: hard(3, 0),
@@ -34,7 +34,7 @@ describe('a RaftHost iteration', () => {
       failedReads: [{ id: 8 }],
     });
 
-    expect(first).toEqual([
+    expect(firstPass).toEqual([
       'turn',
       'new 2',
       'leader',
@@ -47,35 +47,35 @@ describe('a RaftHost iteration', () => {
       'saved 1',
       'send heartbeatReply',
     ]);
-    expect(await setup.passes()).toEqual([['turn']]);
+    expect(await fixture.passes()).toEqual([['turn']]);
   });
 
   it('starts the next write before it reports the previous one as saved', async () => {
-    const setup = await started();
-    setup.storage.hold();
-    await setup.turn({ entries: entries(1, 1, 1) });
-    await setup.turn({ entries: entries(2, 3, 1) });
-    setup.storage.release();
+    const fixture = await startHost();
+    fixture.storage.hold();
+    await fixture.turn({ entries: entries(1, 1, 1) });
+    await fixture.turn({ entries: entries(2, 3, 1) });
+    fixture.storage.release();
 
-    expect(await setup.pass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
+    expect(await fixture.pass()).toEqual(['write 2, commit undefined', 'saved 1', 'saved 2']);
   });
 
   it('runs once for several schedule() calls', async () => {
-    const setup = await started();
-    for (let i = 0; i < 3; i += 1) setup.host.schedule();
+    const fixture = await startHost();
+    for (let i = 0; i < 3; i += 1) fixture.host.schedule();
 
-    expect(await setup.passes()).toEqual([['turn']]);
+    expect(await fixture.passes()).toEqual([['turn']]);
   });
 
   it('is not scheduled by a message that produces no Ready', async () => {
-    const setup = await started();
-    setup.host.step(heartbeat);
-    const quiet = await setup.passes();
-    setup.wants({ messages: [reply] });
-    setup.host.step(heartbeat);
+    const fixture = await startHost();
+    fixture.host.step(heartbeat);
+    const idlePasses = await fixture.passes();
+    fixture.wants({ messages: [reply] });
+    fixture.host.step(heartbeat);
 
-    expect(quiet).toEqual([]);
-    expect((await setup.passes())[0]).toEqual([
+    expect(idlePasses).toEqual([]);
+    expect((await fixture.passes())[0]).toEqual([
       'heartbeat of b2 in 3',
       'heartbeat of b2 in 3',
       'turn',
@@ -85,97 +85,107 @@ describe('a RaftHost iteration', () => {
   });
 
   it('yields to socket I/O after 32 Readys', async () => {
-    const setup = await started();
-    setup.storage.hold();
-    await setup.turn({ entries: entries(1, 1, 1) });
-    for (let i = 0; i < 40; i += 1) setup.wants({ messages: [reply] });
-    setup.host.schedule();
+    const fixture = await startHost();
+    fixture.storage.hold();
+    await fixture.turn({ entries: entries(1, 1, 1) });
+    for (let i = 0; i < 40; i += 1) fixture.wants({ messages: [reply] });
+    fixture.host.schedule();
 
-    const passes = await setup.passes();
-    const sent = passes.map((lines) => lines.filter((line) => line.startsWith('send')).length);
+    const passes = await fixture.passes();
+    const sendsPerPass = passes.map(
+      (lines) => lines.filter((line) => line.startsWith('send')).length,
+    );
 
-    expect(sent).toEqual([32, 8]);
+    expect(sendsPerPass).toEqual([32, 8]);
   });
 });
 
 describe('RaftHost timers', () => {
   it('ticks the core, and saves a lone commit index on every tenth tick', async () => {
-    const setup = await started();
-    await setup.turn({ hardState: hard(1, 5) });
-    await setup.passes();
+    const fixture = await startHost();
+    await fixture.turn({ hardState: hard(1, 5) });
+    await fixture.passes();
 
-    await setup.clock.advance(99);
-    const early = await setup.pass();
-    await setup.clock.advance(1);
-    const first = await setup.pass();
-    const later: string[][] = [];
+    await fixture.clock.advance(99);
+    const beforeDeadline = await fixture.pass();
+    await fixture.clock.advance(1);
+    const firstPass = await fixture.pass();
+    const laterPasses: string[][] = [];
     for (let i = 0; i < 9; i += 1) {
-      await setup.clock.advance(100);
-      later.push(await setup.pass());
+      await fixture.clock.advance(100);
+      laterPasses.push(await fixture.pass());
     }
 
-    expect(early).toEqual([]);
-    expect(first).toEqual(['tick', 'turn']);
-    expect(later.slice(0, -1).flat()).not.toContain('write 0, commit 5');
-    expect(later.at(-1)).toEqual(['tick', 'write 0, commit 5', 'turn']);
+    expect(beforeDeadline).toEqual([]);
+    expect(firstPass).toEqual(['tick', 'turn']);
+    expect(laterPasses.slice(0, -1).flat()).not.toContain('write 0, commit 5');
+    expect(laterPasses.at(-1)).toEqual(['tick', 'write 0, commit 5', 'turn']);
   });
 
   it("wakes the core only for its latest wake request, with that request's token", async () => {
-    const setup = await started();
-    await setup.turn({ wake: { afterMs: 10, token: 4 } });
-    await setup.turn({ wake: { afterMs: 20, token: 5 } });
-    await setup.passes();
+    const fixture = await startHost();
+    await fixture.turn({ wake: { afterMs: 10, token: 4 } });
+    await fixture.turn({ wake: { afterMs: 20, token: 5 } });
+    await fixture.passes();
 
-    await setup.clock.advance(19);
-    const early = await setup.pass();
-    await setup.clock.advance(1);
+    await fixture.clock.advance(19);
+    const beforeDeadline = await fixture.pass();
+    await fixture.clock.advance(1);
 
-    expect(early).toEqual([]);
-    expect(await setup.pass()).toEqual(['wake 5', 'turn']);
+    expect(beforeDeadline).toEqual([]);
+    expect(await fixture.pass()).toEqual(['wake 5', 'turn']);
   });
 
   it('treats chunks of a large message as one heartbeat per tick', async () => {
-    const setup = await started();
-    setup.core.leader = 'b2';
-    for (const from of ['b2', 'c3', 'b2']) setup.host.partCame(from);
-    const asFollower = await setup.pass();
-    setup.core.leader = 'me';
-    setup.core.role = 'leader';
-    setup.host.partCame('b2');
-    await setup.clock.advance(100);
-    await setup.pass();
-    setup.host.partCame('b2');
+    const fixture = await startHost();
+    fixture.core.leader = 'b2';
+    for (const from of ['b2', 'c3', 'b2']) fixture.host.partCame(from);
+    const followerLines = await fixture.pass();
+    fixture.core.leader = 'me';
+    fixture.core.role = 'leader';
+    fixture.host.partCame('b2');
+    await fixture.clock.advance(100);
+    await fixture.pass();
+    fixture.host.partCame('b2');
 
-    expect(asFollower).toEqual(['heartbeat of b2 in 3']);
-    expect(await setup.pass()).toEqual(['heartbeatReply of b2 in 3']);
+    expect(followerLines).toEqual(['heartbeat of b2 in 3']);
+    expect(await fixture.pass()).toEqual(['heartbeatReply of b2 in 3']);
   });
 });
 
 describe('committed entries', () => {
   it('are applied 256 KiB at a time, yielding in between', async () => {
-    const setup = await started();
-    const half = 'x'.repeat(128 * 1024 - entryBytes);
-    const committed = textEntries(1, half, half, half, half.slice(1), half, half);
+    const fixture = await startHost();
+    const halfBudget = 'x'.repeat(128 * 1024 - entryBytes);
+    const committed = textEntries(
+      1,
+      halfBudget,
+      halfBudget,
+      halfBudget,
+      halfBudget.slice(1),
+      halfBudget,
+      halfBudget,
+    );
 
-    const first = await setup.turn({ committed });
+    const firstPass = await fixture.turn({ committed });
 
-    expect(first).toEqual(['turn', 'saved 1', 'apply 1', 'apply 2']);
-    expect(await setup.passes()).toEqual([
+    expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1', 'apply 2']);
+    expect(await fixture.passes()).toEqual([
       ['turn', 'applied', 'apply 3', 'apply 4', 'apply 5'],
       ['applied', 'apply 6', 'applied', 'turn'],
     ]);
   });
 
   it('wait for a long command to finish', async () => {
-    const setup = await started();
+    const fixture = await startHost();
 
-    const first = await setup.turn({ committed: textEntries(1, 'long', 'short', 'short') });
-    const more = await setup.turn({ committed: textEntries(4, 'short') });
-    const rest = await setup.passes();
+    const firstPass = await fixture.turn({ committed: textEntries(1, 'long', 'short', 'short') });
+    const secondPass = await fixture.turn({ committed: textEntries(4, 'short') });
+    const remainingPasses = await fixture.passes();
 
-    expect(first).toEqual(['turn', 'saved 1', 'apply 1']);
-    expect(more).toEqual(['turn', 'saved 2', 'a part']);
-    expect(rest.flat()).toEqual([
+    expect(firstPass).toEqual(['turn', 'saved 1', 'apply 1']);
+    expect(secondPass).toEqual(['turn', 'saved 2', 'a part']);
+    expect(remainingPasses.flat()).toEqual([
       'turn',
       'a part',
       'applied',
@@ -189,39 +199,42 @@ describe('committed entries', () => {
   });
 
   it('leave the membership stale exactly until a membership change is applied', async () => {
-    const setup = await started();
+    const fixture = await startHost();
     const [large, long] = textEntries(1, 'x'.repeat(256 * 1024), 'long');
     const committed = [large!, memberEntry(2, 'd4'), { ...long!, index: 3 }];
 
-    await setup.turn({ committed });
-    const before = [setup.state.appliedIndex, setup.host.hasOldMembers];
-    await setup.pass();
+    await fixture.turn({ committed });
+    const before = [fixture.state.appliedIndex, fixture.host.hasOldMembers];
+    await fixture.pass();
 
     expect(before).toEqual([1, true]);
-    expect([setup.state.appliedIndex, setup.host.hasOldMembers]).toEqual([2, false]);
+    expect([fixture.state.appliedIndex, fixture.host.hasOldMembers]).toEqual([2, false]);
   });
 });
 
 describe('a snapshot from the leader', () => {
   const meta = (index: number) => ({ index, term: 2, voters: ['me'] });
 
-  async function arrived(setup: ScriptedHost, index: number, text: string): Promise<void> {
-    const writer = await setup.storage.createSnapshot(meta(index));
-    for (const part of text.split(' ')) await writer.write(Buffer.from(part));
+  async function storeSnapshot(fixture: ScriptedHost, index: number, text: string): Promise<void> {
+    const writer = await fixture.storage.createSnapshot(meta(index));
+    for (const chunk of text.split(' ')) await writer.write(Buffer.from(chunk));
     await writer.finish();
   }
 
   it('is restored in steps, delays later entries, and skips the entries that it covers', async () => {
-    const setup = await started();
-    await arrived(setup, 50, 'some content');
+    const fixture = await startHost();
+    await storeSnapshot(fixture, 50, 'some content');
 
-    const first = await setup.turn({ snapshot: meta(50), committed: textEntries(50, 'a', 'b') });
-    const isOld = setup.host.hasOldMembers;
-    const rest = await setup.passes();
+    const firstPass = await fixture.turn({
+      snapshot: meta(50),
+      committed: textEntries(50, 'a', 'b'),
+    });
+    const wasStale = fixture.host.hasOldMembers;
+    const remainingPasses = await fixture.passes();
 
-    expect(first).toEqual(['turn', 'write 0, commit undefined', 'restore 50', 'saved 1']);
-    expect(isOld).toBe(true);
-    expect(rest.flat()).toEqual([
+    expect(firstPass).toEqual(['turn', 'write 0, commit undefined', 'restore 50', 'saved 1']);
+    expect(wasStale).toBe(true);
+    expect(remainingPasses.flat()).toEqual([
       'turn',
       'restored 50',
       'snapshot 50 has 11 bytes',
@@ -231,41 +244,43 @@ describe('a snapshot from the leader', () => {
       'applied',
       'turn',
     ]);
-    expect(setup.host.hasOldMembers).toBe(false);
+    expect(fixture.host.hasOldMembers).toBe(false);
   });
 
   it('cancels a long command, and later ones still run one step per pass', async () => {
-    const setup = await started();
-    setup.state.pauses = false;
-    await arrived(setup, 50, 'content');
-    await setup.turn({ committed: textEntries(1, 'long') });
+    const fixture = await startHost();
+    fixture.state.pauses = false;
+    await storeSnapshot(fixture, 50, 'content');
+    await fixture.turn({ committed: textEntries(1, 'long') });
 
-    await setup.turn({ snapshot: meta(50), committed: textEntries(51, 'long') });
-    const passes = await setup.passes();
+    await fixture.turn({ snapshot: meta(50), committed: textEntries(51, 'long') });
+    const passes = await fixture.passes();
 
-    const parts = passes.map((lines) => lines.filter((line) => line === 'a part').length);
-    expect(parts.filter((count) => count > 0)).toEqual([1, 1]);
+    const stepsPerPass = passes.map((lines) => lines.filter((line) => line === 'a part').length);
+    expect(stepsPerPass.filter((count) => count > 0)).toEqual([1, 1]);
   });
 
   it.each(['while it is read', 'between restore steps'])(
     'is superseded by a newer snapshot %s',
-    async (when) => {
-      const setup = await started();
-      await arrived(setup, 50, 'old');
-      await arrived(setup, 60, 'new');
-      let goOn = (): void => undefined;
-      const isRead = when === 'while it is read';
-      setup.storage.beforeRead = ({ index }) =>
-        isRead && index === 50 ? new Promise((resolve) => (goOn = resolve)) : Promise.resolve();
+    async (phase) => {
+      const fixture = await startHost();
+      await storeSnapshot(fixture, 50, 'old');
+      await storeSnapshot(fixture, 60, 'new');
+      let resume = (): void => undefined;
+      const isDuringRead = phase === 'while it is read';
+      fixture.storage.beforeRead = ({ index }) =>
+        isDuringRead && index === 50
+          ? new Promise((resolve) => (resume = resolve))
+          : Promise.resolve();
 
-      const lines = await setup.turn({ snapshot: meta(50) });
-      setup.wants({ snapshot: meta(60) });
-      goOn();
-      setup.host.schedule();
-      lines.push(...(await setup.passes()).flat());
+      const lines = await fixture.turn({ snapshot: meta(50) });
+      fixture.wants({ snapshot: meta(60) });
+      resume();
+      fixture.host.schedule();
+      lines.push(...(await fixture.passes()).flat());
 
       expect(lines.filter((line) => line.startsWith('restore'))).toEqual([
-        ...(isRead ? [] : ['restore 50']),
+        ...(isDuringRead ? [] : ['restore 50']),
         'restore 60',
         'restored 60',
       ]);
@@ -275,34 +290,34 @@ describe('a snapshot from the leader', () => {
 
 describe('a stopped RaftHost', () => {
   it('reports a fatal error once and then does nothing', async () => {
-    const setup = await started();
-    await setup.turn({ wake: { afterMs: 10, token: 1 } });
-    setup.storage.hold();
-    await setup.turn({ entries: entries(1, 1, 1), committed: textEntries(1, 'long') });
-    setup.failure = new Error('a bad message');
-    setup.host.step(heartbeat);
-    setup.failure = undefined;
-    const last = setup.lines.splice(0);
-    const timers = setup.clock.pendingTimers;
+    const fixture = await startHost();
+    await fixture.turn({ wake: { afterMs: 10, token: 1 } });
+    fixture.storage.hold();
+    await fixture.turn({ entries: entries(1, 1, 1), committed: textEntries(1, 'long') });
+    fixture.failure = new Error('a bad message');
+    fixture.host.step(heartbeat);
+    fixture.failure = undefined;
+    const linesAtFailure = fixture.lines.splice(0);
+    const timers = fixture.clock.pendingTimers;
 
-    setup.storage.fail();
-    setup.host.step(heartbeat);
-    setup.wants({ messages: [reply] });
-    setup.host.schedule();
-    await setup.clock.advance(1_000);
+    fixture.storage.fail();
+    fixture.host.step(heartbeat);
+    fixture.wants({ messages: [reply] });
+    fixture.host.schedule();
+    await fixture.clock.advance(1_000);
 
-    expect(last).toEqual(['fatal: a bad message']);
-    expect(setup.host.isClosed).toBe(true);
-    expect((await setup.passes()).flat()).toEqual([]);
+    expect(linesAtFailure).toEqual(['fatal: a bad message']);
+    expect(fixture.host.isClosed).toBe(true);
+    expect((await fixture.passes()).flat()).toEqual([]);
     expect(timers).toBe(0);
   });
 
   it('does not finish restoring a snapshot', async () => {
-    const setup = await started();
-    await setup.turn({ snapshot: { index: 50, term: 2, voters: ['me'] } });
+    const fixture = await startHost();
+    await fixture.turn({ snapshot: { index: 50, term: 2, voters: ['me'] } });
 
-    setup.host.close();
+    fixture.host.close();
 
-    expect((await setup.passes()).flat()).toEqual([]);
+    expect((await fixture.passes()).flat()).toEqual([]);
   });
 });

@@ -21,11 +21,11 @@ type Proposal = {
   readonly resolve: (outcome: ProposalOutcome) => void;
 };
 
-const refused: ProposalOutcome = { ok: false, failure: 'E_RAFT_TIMEOUT' };
-const urls = ['http://b:2379', 'http://a:2379'];
+const timedOut: ProposalOutcome = { ok: false, failure: 'E_RAFT_TIMEOUT' };
+const localClientUrls = ['http://b:2379', 'http://a:2379'];
 
 /** Member a1 of a cluster with b2. Its log contains only the bootstrap entries. */
-class Home {
+class Fixture {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
   readonly applier = new Applier(nobody);
@@ -41,7 +41,7 @@ class Home {
     this.housekeeping = new Housekeeping({
       memberId: 'a1',
       clusterId: 'c1',
-      options: { name: 'one', advertiseClientUrls: urls, clock, logger, ...options },
+      options: { name: 'one', advertiseClientUrls: localClientUrls, clock, logger, ...options },
       applier,
       proposals: { add } as Pick<Proposals, 'add'> as Proposals,
     });
@@ -55,24 +55,24 @@ class Home {
 
   /** Applies a publish command from b2. */
   other(version: string, clientUrls: readonly string[] = []): void {
-    const understands = { level: entryLevel.learners, version };
-    this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, understands }));
+    const capabilities = { level: entryLevel.learners, version };
+    this.apply(publishCommand({ id: 'b2', name: 'two', clientUrls, understands: capabilities }));
   }
 
-  tick(as: 'leader' | 'follower' | 'leaderless'): void {
-    const leader = { leader: 'a1', follower: 'b2', leaderless: undefined }[as];
-    this.housekeeping.tick({ leader, role: as === 'leader' ? 'leader' : 'follower' });
+  tick(role: 'leader' | 'follower' | 'leaderless'): void {
+    const leader = { leader: 'a1', follower: 'b2', leaderless: undefined }[role];
+    this.housekeeping.tick({ leader, role: role === 'leader' ? 'leader' : 'follower' });
   }
 
   /** Applies or fails all pending proposals, and returns them as text. */
   async settle(succeeds = true): Promise<readonly string[]> {
-    const taken = this.#proposals.splice(0);
-    for (const { request, resolve } of taken) {
+    const proposals = this.#proposals.splice(0);
+    for (const { request, resolve } of proposals) {
       if (succeeds) this.apply(request);
-      resolve(succeeds ? { ok: true, answer: undefined } : refused);
+      resolve(succeeds ? { ok: true, answer: undefined } : timedOut);
     }
     await this.clock.advance(0);
-    return taken.map(({ request }) => textOf(request));
+    return proposals.map(({ request }) => formatRequest(request));
   }
 
   get messages(): readonly string[] {
@@ -80,36 +80,36 @@ class Home {
   }
 }
 
-function textOf(request: Request): string {
+function formatRequest(request: Request): string {
   if (request.kind === 'expire') return `expire ${request.now}`;
   const { path, value } = request as Command & { readonly kind: 'set' };
   return `${path} ${value}`;
 }
 
-const publication =
+const publishPrefix =
   '/0/members/a1/attributes {"name":"one","clientURLs":["http://a:2379","http://b:2379"]';
 
 describe("publishing a member's attributes", () => {
   it('waits for an entry from a leader, and retries until it succeeds', async () => {
-    const home = new Home();
-    home.tick('follower');
-    const early = await home.settle();
-    home.apply(set('key'));
-    home.tick('leaderless');
-    const leaderless = await home.settle();
-    home.tick('follower');
-    home.tick('follower');
-    const first = await home.settle(false);
-    const before = [home.housekeeping.isPublished, home.messages];
-    home.tick('follower');
-    const second = await home.settle();
-    home.tick('follower');
+    const fixture = new Fixture();
+    fixture.tick('follower');
+    const beforeLeaderEntry = await fixture.settle();
+    fixture.apply(set('key'));
+    fixture.tick('leaderless');
+    const leaderless = await fixture.settle();
+    fixture.tick('follower');
+    fixture.tick('follower');
+    const firstAttempt = await fixture.settle(false);
+    const afterFailure = [fixture.housekeeping.isPublished, fixture.messages];
+    fixture.tick('follower');
+    const secondAttempt = await fixture.settle();
+    fixture.tick('follower');
 
-    expect([early, leaderless]).toEqual([[], []]);
-    expect([first, second]).toEqual([[`${publication}}`], [`${publication}}`]]);
-    expect(before).toEqual([false, []]);
-    expect([home.housekeeping.isPublished, await home.settle()]).toEqual([true, []]);
-    expect(home.log.lines).toEqual([
+    expect([beforeLeaderEntry, leaderless]).toEqual([[], []]);
+    expect([firstAttempt, secondAttempt]).toEqual([[`${publishPrefix}}`], [`${publishPrefix}}`]]);
+    expect(afterFailure).toEqual([false, []]);
+    expect([fixture.housekeeping.isPublished, await fixture.settle()]).toEqual([true, []]);
+    expect(fixture.log.lines).toEqual([
       {
         level: 'info',
         message: 'published {Name:one ClientURLs:[http://a:2379 http://b:2379]} to cluster',
@@ -123,28 +123,30 @@ describe("publishing a member's attributes", () => {
     ['its list of client URLs', { clientUrls: ['http://a:2379'] }],
     ['its version', { understands: { level: entryLevel.learners, version: '3.4.0' } }],
     ['its entry level', { understands: { level: entryLevel.v3, version: '3.5.0' } }],
-  ])('publishes again if %s has changed since the last run', async (_what, last) => {
-    const home = new Home({ v3: new Counter(), version: '3.5.0' });
-    const understands = { level: entryLevel.learners, version: '3.5.0' };
-    const clientUrls = [...urls].sort();
-    home.apply(publishCommand({ id: 'a1', name: 'one', clientUrls, understands, ...last }));
+  ])('publishes again if %s has changed since the last run', async (_label, previous) => {
+    const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
+    const capabilities = { level: entryLevel.learners, version: '3.5.0' };
+    const clientUrls = [...localClientUrls].sort();
+    fixture.apply(
+      publishCommand({ id: 'a1', name: 'one', clientUrls, understands: capabilities, ...previous }),
+    );
 
-    home.tick('follower');
+    fixture.tick('follower');
 
-    expect(await home.settle()).toEqual([`${publication},"level":3,"version":"3.5.0"}`]);
-    home.tick('follower');
-    expect(await home.settle()).toEqual([]);
+    expect(await fixture.settle()).toEqual([`${publishPrefix},"level":3,"version":"3.5.0"}`]);
+    fixture.tick('follower');
+    expect(await fixture.settle()).toEqual([]);
   });
 
   it('warns once about client URLs that another member also advertises', async () => {
-    const home = new Home();
-    home.other('2.3.0', ['http://a:2379', 'http://c:2379']);
+    const fixture = new Fixture();
+    fixture.other('2.3.0', ['http://a:2379', 'http://c:2379']);
     for (let i = 0; i < 3; i += 1) {
-      home.tick('follower');
-      await home.settle();
+      fixture.tick('follower');
+      await fixture.settle();
     }
 
-    const warnings = home.log.lines.filter(({ level }) => level === 'warn');
+    const warnings = fixture.log.lines.filter(({ level }) => level === 'warn');
 
     expect(warnings.map(({ fields }) => fields)).toEqual([
       { member: 'b2', urls: ['http://a:2379'] },
@@ -152,29 +154,33 @@ describe("publishing a member's attributes", () => {
   });
 
   it('does not publish for a removed member', async () => {
-    const home = new Home();
-    home.apply(set('key'));
-    home.applier.members.applyChange({ kind: 'remove', node: 'a1', context: Buffer.from('{}') });
+    const fixture = new Fixture();
+    fixture.apply(set('key'));
+    fixture.applier.members.applyChange({ kind: 'remove', node: 'a1', context: Buffer.from('{}') });
 
-    home.tick('follower');
+    fixture.tick('follower');
 
-    expect(await home.settle()).toEqual([]);
+    expect(await fixture.settle()).toEqual([]);
   });
 });
 
 describe('the cluster version', () => {
   it('is initialized by a new leader only while it is unset', async () => {
-    const home = new Home();
-    home.housekeeping.startLeading();
-    const failed = await home.settle(false);
-    const before = home.messages;
-    home.housekeeping.startLeading();
-    const first = await home.settle();
-    home.housekeeping.startLeading();
+    const fixture = new Fixture();
+    fixture.housekeeping.startLeading();
+    const failedAttempt = await fixture.settle(false);
+    const messagesAfterFailure = fixture.messages;
+    fixture.housekeeping.startLeading();
+    const retry = await fixture.settle();
+    fixture.housekeeping.startLeading();
 
-    expect([failed, before, first]).toEqual([['/0/version 2.3.0'], [], ['/0/version 2.3.0']]);
-    expect(await home.settle()).toEqual([]);
-    expect(home.messages).toEqual(['set the initial cluster version to 2.3']);
+    expect([failedAttempt, messagesAfterFailure, retry]).toEqual([
+      ['/0/version 2.3.0'],
+      [],
+      ['/0/version 2.3.0'],
+    ]);
+    expect(await fixture.settle()).toEqual([]);
+    expect(fixture.messages).toEqual(['set the initial cluster version to 2.3']);
   });
 
   it.each([
@@ -186,102 +192,105 @@ describe('the cluster version', () => {
     ['2.4.0', '3.0.0', undefined],
     ['3.10.1', '3.9.0', '3.10.0'],
     ['3.12.0', '3.5.0', '3.11.0'],
-  ])('with members at %s and 3.11 goes from %s to %s', async (version, now, next) => {
-    const home = new Home({ v3: new Counter(), version: '3.11.2' });
-    home.apply(clusterVersionCommand(now));
-    home.tick('leader');
-    await home.settle();
-    home.tick('leader');
-    const early = await home.settle();
-    home.other(version);
+  ])(
+    'with members at %s and 3.11 goes from %s to %s',
+    async (version, currentVersion, raisedVersion) => {
+      const fixture = new Fixture({ v3: new Counter(), version: '3.11.2' });
+      fixture.apply(clusterVersionCommand(currentVersion));
+      fixture.tick('leader');
+      await fixture.settle();
+      fixture.tick('leader');
+      const beforePeerPublished = await fixture.settle();
+      fixture.other(version);
 
-    home.tick('follower');
-    const byFollower = await home.settle();
-    home.tick('leader');
-    home.tick('leader');
-    const raised = await home.settle();
-    home.tick('leader');
+      fixture.tick('follower');
+      const byFollower = await fixture.settle();
+      fixture.tick('leader');
+      fixture.tick('leader');
+      const raised = await fixture.settle();
+      fixture.tick('leader');
 
-    expect([early, byFollower]).toEqual([[], []]);
-    expect(raised).toEqual(next === undefined ? [] : [`/0/version ${next}`]);
-    expect(await home.settle()).toEqual([]);
-    const end = next ?? now;
-    const told = home.messages.filter((line) => !line.startsWith('published'));
-    const enabled = (text: string): string[] =>
-      text === '2.3.0' ? [] : [`enabled capabilities for version ${text.replace(/\.0$/, '')}`];
-    const updated = `updated the cluster version from ${now} to ${end}`;
-    expect(told).toEqual([
-      ...enabled(now),
-      ...(next === undefined ? [] : [updated, ...enabled(end)]),
-    ]);
-  });
+      expect([beforePeerPublished, byFollower]).toEqual([[], []]);
+      expect(raised).toEqual(raisedVersion === undefined ? [] : [`/0/version ${raisedVersion}`]);
+      expect(await fixture.settle()).toEqual([]);
+      const finalVersion = raisedVersion ?? currentVersion;
+      const messages = fixture.messages.filter((line) => !line.startsWith('published'));
+      const enabledMessages = (text: string): string[] =>
+        text === '2.3.0' ? [] : [`enabled capabilities for version ${text.replace(/\.0$/, '')}`];
+      const updated = `updated the cluster version from ${currentVersion} to ${finalVersion}`;
+      expect(messages).toEqual([
+        ...enabledMessages(currentVersion),
+        ...(raisedVersion === undefined ? [] : [updated, ...enabledMessages(finalVersion)]),
+      ]);
+    },
+  );
 
   it('is not raised before it is initialized', async () => {
-    const home = new Home({ v3: new Counter(), version: '3.5.0' });
-    home.other('3.5.0');
-    home.tick('leader');
-    await home.settle();
+    const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
+    fixture.other('3.5.0');
+    fixture.tick('leader');
+    await fixture.settle();
 
-    home.tick('leader');
+    fixture.tick('leader');
 
-    expect(await home.settle()).toEqual([]);
+    expect(await fixture.settle()).toEqual([]);
   });
 
   it('is proposed again after a reelection, and after a failure', async () => {
-    const home = new Home({ v3: new Counter(), version: '3.5.0' });
-    home.apply(clusterVersionCommand('2.3.0'));
-    home.other('3.5.0');
-    home.tick('leader');
-    await home.settle();
-    home.tick('leader');
-    home.housekeeping.startLeading();
-    home.tick('leader');
-    const twice = await home.settle(false);
-    home.tick('leader');
+    const fixture = new Fixture({ v3: new Counter(), version: '3.5.0' });
+    fixture.apply(clusterVersionCommand('2.3.0'));
+    fixture.other('3.5.0');
+    fixture.tick('leader');
+    await fixture.settle();
+    fixture.tick('leader');
+    fixture.housekeeping.startLeading();
+    fixture.tick('leader');
+    const proposals = await fixture.settle(false);
+    fixture.tick('leader');
 
-    expect(twice).toEqual(['/0/version 3.5.0', '/0/version 3.5.0']);
-    expect(home.messages.at(-1)).toMatch('published');
-    expect(await home.settle()).toEqual(['/0/version 3.5.0']);
+    expect(proposals).toEqual(['/0/version 3.5.0', '/0/version 3.5.0']);
+    expect(fixture.messages.at(-1)).toMatch('published');
+    expect(await fixture.settle()).toEqual(['/0/version 3.5.0']);
   });
 });
 
 describe('key expiry', () => {
   it('is proposed by the leader every 500 ms, one at a time, while any key has a TTL', async () => {
-    const home = new Home();
-    home.apply(set('key'));
-    home.tick('leader');
-    await home.settle();
-    const expiries = async (succeeds = true): Promise<readonly string[]> => {
-      home.tick('leader');
-      const all = await home.settle(succeeds);
-      return all.map((text) => text.replace(String(home.clock.wallTime()), 'now'));
+    const fixture = new Fixture();
+    fixture.apply(set('key'));
+    fixture.tick('leader');
+    await fixture.settle();
+    const tickAndSettle = async (succeeds = true): Promise<readonly string[]> => {
+      fixture.tick('leader');
+      const proposals = await fixture.settle(succeeds);
+      return proposals.map((text) => text.replace(String(fixture.clock.wallTime()), 'now'));
     };
-    await home.clock.advance(1_000);
-    const without = await expiries();
-    const expiration = home.clock.wallTime() + 60_000;
-    home.apply({ ...set('key'), expiration } as Command);
-    home.tick('follower');
-    const byFollower = await home.settle();
-    const all = [await expiries()];
-    await home.clock.advance(499);
-    all.push(await expiries());
-    await home.clock.advance(1);
-    all.push(await expiries(false));
+    await fixture.clock.advance(1_000);
+    const withoutExpiringKeys = await tickAndSettle();
+    const expiration = fixture.clock.wallTime() + 60_000;
+    fixture.apply({ ...set('key'), expiration } as Command);
+    fixture.tick('follower');
+    const byFollower = await fixture.settle();
+    const rounds = [await tickAndSettle()];
+    await fixture.clock.advance(499);
+    rounds.push(await tickAndSettle());
+    await fixture.clock.advance(1);
+    rounds.push(await tickAndSettle(false));
 
-    await home.clock.advance(500);
-    home.tick('leader');
-    await home.clock.advance(500);
-    home.tick('leader');
-    const underWay = (await home.settle(false)).length;
-    await home.clock.advance(500);
-    home.tick('leader');
-    home.housekeeping.startLeading();
-    await home.clock.advance(500);
-    home.tick('leader');
+    await fixture.clock.advance(500);
+    fixture.tick('leader');
+    await fixture.clock.advance(500);
+    fixture.tick('leader');
+    const pendingCount = (await fixture.settle(false)).length;
+    await fixture.clock.advance(500);
+    fixture.tick('leader');
+    fixture.housekeeping.startLeading();
+    await fixture.clock.advance(500);
+    fixture.tick('leader');
 
-    expect([without, byFollower]).toEqual([[], []]);
-    expect(all).toEqual([['expire now'], [], ['expire now']]);
-    expect(underWay).toBe(1);
-    expect((await home.settle()).filter((text) => text.startsWith('expire'))).toHaveLength(2);
+    expect([withoutExpiringKeys, byFollower]).toEqual([[], []]);
+    expect(rounds).toEqual([['expire now'], [], ['expire now']]);
+    expect(pendingCount).toBe(1);
+    expect((await fixture.settle()).filter((text) => text.startsWith('expire'))).toHaveLength(2);
   });
 });

@@ -8,11 +8,11 @@ describe.runIf(etcdFound)('a real etcd', () => {
   it('computes the same IDs from the same flags', async () => {
     await using etcd = await startEtcd(['--initial-cluster-token', 'a token of its own']);
 
-    const answer = await get(etcd.url, '/v2/members');
+    const response = await get(etcd.url, '/v2/members');
 
-    const { members } = JSON.parse(answer.body) as { members: { id: string }[] };
+    const { members } = JSON.parse(response.body) as { members: { id: string }[] };
     const id = memberId([etcd.peerUrl], 'a token of its own');
     expect(members.map((member) => member.id)).toEqual([id]);
-    expect(answer.headers['x-etcd-cluster-id']).toBe(clusterId([id]));
+    expect(response.headers['x-etcd-cluster-id']).toBe(clusterId([id]));
   });
 });

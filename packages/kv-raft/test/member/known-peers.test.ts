@@ -11,27 +11,32 @@ import { memberEntry, setEntry } from '../support/entries.js';
 
 const lingerMs = 1_000;
 
-function published(index: number, id: string): Entry {
-  const understands = { level: 1, version: '2.3.0' };
-  const command = publishCommand({ id, name: `name-${id}`, clientUrls: [], understands });
+function publishEntry(index: number, id: string): Entry {
+  const capabilities = { level: 1, version: '2.3.0' };
+  const command = publishCommand({
+    id,
+    name: `name-${id}`,
+    clientUrls: [],
+    understands: capabilities,
+  });
   const data = encodeRequest({ session: 7, sequence: index, low: 1 }, command);
   return { index, term: 1, kind: 'command', data, change: undefined };
 }
 
 /** Creates member a1, with outdated seed addresses for a1, b2 and c3. */
-function started() {
+function createFixture() {
   const clock = new ManualClock();
   const applier = new Applier(nobody);
-  const gone: number[] = [];
+  const lingerExpiries: number[] = [];
   const peers = new KnownPeers({
     self: 'a1',
     members: applier.members,
     seeds: ['a1', 'b2', 'c3'].map((id) => ({ id, peerUrls: [`http://old-${id}:2380`] })),
     clock,
     lingerMs,
-    onGone: () => void gone.push(clock.now()),
+    onGone: () => void lingerExpiries.push(clock.now()),
   });
-  return { clock, applier, gone, peers };
+  return { clock, applier, gone: lingerExpiries, peers };
 }
 
 const peer = (id: string, hasStarted = false, host = id) => ({
@@ -42,7 +47,7 @@ const peer = (id: string, hasStarted = false, host = id) => ({
 
 describe('KnownPeers', () => {
   it('lists the seeds until the log includes this member, and then the members in the log', () => {
-    const { applier, peers } = started();
+    const { applier, peers } = createFixture();
     const lists = [peers.list()];
     applier.apply(memberEntry(1, 'b2'));
     lists.push(peers.list());
@@ -54,30 +59,30 @@ describe('KnownPeers', () => {
   });
 
   it('marks a peer as started by a publish entry, even before it is applied', () => {
-    const { applier, peers } = started();
+    const { applier, peers } = createFixture();
     for (const [i, id] of ['a1', 'b2', 'c3'].entries()) applier.apply(memberEntry(i + 1, id));
 
     const isNew = [
       peers.look([setEntry(4, 'key', 'value')]),
-      peers.look([setEntry(4, 'key', 'value'), published(5, 'b2')]),
-      peers.look([published(6, 'b2')]),
+      peers.look([setEntry(4, 'key', 'value'), publishEntry(5, 'b2')]),
+      peers.look([publishEntry(6, 'b2')]),
     ];
-    applier.apply(published(4, 'c3'));
+    applier.apply(publishEntry(4, 'c3'));
 
     expect(isNew).toEqual([false, true, false]);
     expect(peers.list()).toEqual([peer('b2', true), peer('c3', true)]);
   });
 
   it('keeps a removed peer for lingerMs, without URLs to dial', async () => {
-    const { clock, applier, gone, peers } = started();
+    const { clock, applier, gone: lingerExpiries, peers } = createFixture();
     applier.apply(memberEntry(1, 'a1'));
     const leaving = { id: 'b2', peerUrls: [] };
 
     peers.removed('b2');
     await clock.advance(lingerMs - 1);
-    expect([peers.list(), gone]).toEqual([[leaving], []]);
+    expect([peers.list(), lingerExpiries]).toEqual([[leaving], []]);
     await clock.advance(1);
-    expect([peers.list(), gone]).toEqual([[], [lingerMs]]);
+    expect([peers.list(), lingerExpiries]).toEqual([[], [lingerMs]]);
 
     peers.removed('b2');
     peers.close();

@@ -3,7 +3,7 @@ import type { Role } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { LeaderReads } from '../../src/member/leader-reads.js';
 
-class Setup {
+class Fixture {
   readonly lines: string[] = [];
   readonly core = {
     role: 'leader' as Role,
@@ -32,12 +32,12 @@ class Setup {
   });
 }
 
-const answer = (round: number, index?: number): string =>
+const responseLine = (round: number, index?: number): string =>
   `to b2: ${JSON.stringify({ kind: 'readIndexAnswer', round, index })}`;
 
 describe('LeaderReads on the leader', () => {
   it('responds once to each local or remote request', () => {
-    const { reads, lines } = new Setup();
+    const { reads, lines } = new Fixture();
 
     expect(reads.ask(70)).toBe(true);
     reads.askedBy('b2', 80);
@@ -49,30 +49,30 @@ describe('LeaderReads on the leader', () => {
       'core: 1 of here',
       'core: 2 of b2',
       '70 confirmed at 12',
-      answer(80, 13),
+      responseLine(80, 13),
     ]);
   });
 
   it('fails pending requests when the core fails them, so that they can be retried', () => {
-    const { reads, lines } = new Setup();
+    const { reads, lines } = new Fixture();
     reads.ask(70);
     reads.askedBy('b2', 80);
 
     for (const id of [1, 2]) reads.answered(id, undefined);
     reads.answered(1, 12);
 
-    expect(lines.slice(2)).toEqual(['70 failed', answer(80)]);
+    expect(lines.slice(2)).toEqual(['70 failed', responseLine(80)]);
   });
 
   it('fails a request immediately if the core rejects it, and does not respond again', () => {
-    const { core, reads, lines } = new Setup();
+    const { core, reads, lines } = new Fixture();
     core.takes = false;
 
     expect(reads.ask(70)).toBe(false);
     reads.askedBy('b2', 80);
     for (const id of [1, 2]) reads.answered(id, undefined);
 
-    expect(lines.slice(1)).toEqual(['core: 2 of b2', answer(80)]);
+    expect(lines.slice(1)).toEqual(['core: 2 of b2', responseLine(80)]);
   });
 });
 
@@ -82,11 +82,11 @@ describe('LeaderReads on a follower', () => {
     { leader: 'c3', connected: false, asks: false },
     { leader: undefined, connected: true, asks: false },
   ])('forwards only to a connected leader (leader: $leader, connected: $connected)', (row) => {
-    const setup = new Setup();
-    Object.assign(setup.core, { role: 'follower', leader: row.leader });
-    setup.connected = row.connected;
+    const fixture = new Fixture();
+    Object.assign(fixture.core, { role: 'follower', leader: row.leader });
+    fixture.connected = row.connected;
 
-    expect(setup.reads.ask(70)).toBe(row.asks);
-    expect(setup.lines).toEqual(row.asks ? ['to c3: {"kind":"readIndex","round":70}'] : []);
+    expect(fixture.reads.ask(70)).toBe(row.asks);
+    expect(fixture.lines).toEqual(row.asks ? ['to c3: {"kind":"readIndex","round":70}'] : []);
   });
 });

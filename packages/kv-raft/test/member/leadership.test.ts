@@ -6,52 +6,52 @@ import { Leadership, goesFirst } from '../../src/member/leadership.js';
 import { cluster } from '../support/test-cluster.js';
 
 it('logs the candidacy and each vote once', async () => {
-  const three = cluster();
-  const first = await three.leader();
-  const { term } = first.server.backend.raft;
-  await three.outcome(three.write(first, 'key'));
-  const told = (): unknown =>
-    three.log.lines.flatMap(({ message, fields }) =>
+  const cluster = cluster();
+  const leader = await cluster.leader();
+  const { term } = leader.server.backend.raft;
+  await cluster.outcome(cluster.write(leader, 'key'));
+  const electionLines = (): unknown =>
+    cluster.log.lines.flatMap(({ message, fields }) =>
       ['stands for election', 'votes'].includes(message) ? [[message, fields]] : [],
     );
   const election = [
     ['stands for election', { term }],
-    ['votes', { term, candidate: first.id }],
-    ['votes', { term, candidate: first.id }],
+    ['votes', { term, candidate: leader.id }],
+    ['votes', { term, candidate: leader.id }],
   ];
-  expect(told()).toEqual(election);
+  expect(electionLines()).toEqual(election);
 
   // An isolated follower forgets its leader and requests pre-votes, which is not logged as a candidacy.
-  const [cutOff] = await three.followers();
-  three.network.isolate(cutOff.id);
-  await three.until('a pre-vote', () =>
-    cutOff.server.backend.raft.leaderId === undefined ? true : undefined,
+  const [isolated] = await cluster.followers();
+  cluster.network.isolate(isolated.id);
+  await cluster.until('a pre-vote', () =>
+    isolated.server.backend.raft.leaderId === undefined ? true : undefined,
   );
-  expect(told()).toEqual(election);
+  expect(electionLines()).toEqual(election);
 });
 
 it('elects a leader quickly and without a split vote after a full partition heals', async () => {
-  const three = cluster();
-  const { term } = (await three.leader()).server.backend.raft;
-  const ids = [...three.members.keys()];
-  for (const id of ids) three.network.isolate(id);
-  await three.until(
+  const cluster = cluster();
+  const { term } = (await cluster.leader()).server.backend.raft;
+  const ids = [...cluster.members.keys()];
+  for (const id of ids) cluster.network.isolate(id);
+  await cluster.until(
     'all members to lose the leader',
     () =>
-      ids.every((id) => three.member(id).server.backend.raft.leaderId === undefined) || undefined,
+      ids.every((id) => cluster.member(id).server.backend.raft.leaderId === undefined) || undefined,
   );
-  await three.clock.advance(3_000);
-  const healed = three.clock.now();
+  await cluster.clock.advance(3_000);
+  const healedAt = cluster.clock.now();
 
-  for (const id of ids) three.network.isolate(id, false);
-  const next = await three.leader();
+  for (const id of ids) cluster.network.isolate(id, false);
+  const newLeader = await cluster.leader();
 
-  expect(three.clock.now() - healed, 'faster than an election timeout').toBeLessThan(1_000);
-  expect(next.server.backend.raft.term).toBe(term + 1);
+  expect(cluster.clock.now() - healedAt, 'faster than an election timeout').toBeLessThan(1_000);
+  expect(newLeader.server.backend.raft.term).toBe(term + 1);
 });
 
 describe('Leadership', () => {
-  const soft = (term: number, leader?: NodeId, vote?: NodeId): SoftState => ({
+  const softState = (term: number, leader?: NodeId, vote?: NodeId): SoftState => ({
     term,
     leader,
     vote,
@@ -60,59 +60,59 @@ describe('Leadership', () => {
 
   it('considers a state recorded only if both leader and term match', () => {
     const [clock, logger] = [new ManualClock(), new RecordingLog()];
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: soft(1) });
-    leadership.note(soft(2, 'b2'));
+    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
+    leadership.note(softState(2, 'b2'));
 
-    const asked = [soft(2, 'b2'), soft(2, 'c3'), soft(3, 'b2')];
+    const states = [softState(2, 'b2'), softState(2, 'c3'), softState(3, 'b2')];
 
-    expect(asked.map((state) => leadership.isNoted(state))).toEqual([true, false, false]);
+    expect(states.map((state) => leadership.isNoted(state))).toEqual([true, false, false]);
   });
 
   it('tracks when a leader was elected or lost', async () => {
     const clock = new ManualClock({ wallTime: 1_000_000 });
     await clock.advance(5);
     const logger = new RecordingLog();
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: soft(1) });
-    const facts = (): unknown => [
+    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
+    const currentState = (): unknown => [
       leadership.seen,
       leadership.changes,
       leadership.leaderlessSince,
       leadership.leaderSince,
       leadership.leaderSinceWallTime,
     ];
-    expect(facts()).toEqual([false, 0, 5, undefined, undefined]);
+    expect(currentState()).toEqual([false, 0, 5, undefined, undefined]);
 
-    const told: unknown[] = [];
+    const results: unknown[] = [];
     for (const state of [
-      soft(2),
-      soft(2, 'b2'),
-      soft(2, 'b2'),
-      soft(3, 'b2'),
-      soft(3),
-      soft(4),
-      soft(4, 'a1'),
-      soft(5, 'c3'),
+      softState(2),
+      softState(2, 'b2'),
+      softState(2, 'b2'),
+      softState(3, 'b2'),
+      softState(3),
+      softState(4),
+      softState(4, 'a1'),
+      softState(5, 'c3'),
     ]) {
       await clock.advance(10);
-      told.push([leadership.note(state), facts()]);
+      results.push([leadership.note(state), currentState()]);
     }
 
-    const led = (changes: number, since: number): unknown => [
+    const withLeader = (changes: number, since: number): unknown => [
       true,
       changes,
       undefined,
       since,
       1_000_000 + since,
     ];
-    expect(told).toEqual([
+    expect(results).toEqual([
       [{ lost: false, found: false }, [false, 0, 5, undefined, undefined]],
-      [{ lost: false, found: true }, led(1, 25)],
-      [undefined, led(1, 25)],
-      [{ lost: true, found: true }, led(2, 45)],
+      [{ lost: false, found: true }, withLeader(1, 25)],
+      [undefined, withLeader(1, 25)],
+      [{ lost: true, found: true }, withLeader(2, 45)],
       [{ lost: true, found: false }, [true, 2, 55, 45, 1_000_045]],
       [{ lost: false, found: false }, [true, 2, 55, 45, 1_000_045]],
-      [{ lost: false, found: true }, led(3, 75)],
-      [{ lost: true, found: true }, led(4, 85)],
+      [{ lost: false, found: true }, withLeader(3, 75)],
+      [{ lost: true, found: true }, withLeader(4, 85)],
     ]);
     expect(logger.lines.map(({ message, fields }) => [message, fields])).toEqual([
       ['leader elected', { term: 2, leader: 'b2', role: 'follower' }],
@@ -126,12 +126,16 @@ describe('Leadership', () => {
   it('logs each vote once', () => {
     const logger = new RecordingLog();
     const clock = new ManualClock();
-    const leadership = new Leadership({ self: 'a1', clock, logger, soft: soft(1) });
+    const leadership = new Leadership({ self: 'a1', clock, logger, soft: softState(1) });
 
-    for (const state of [soft(2), soft(2, undefined, 'b2'), soft(2, undefined, 'b2')]) {
+    for (const state of [
+      softState(2),
+      softState(2, undefined, 'b2'),
+      softState(2, undefined, 'b2'),
+    ]) {
       leadership.note(state);
     }
-    for (const term of [3, 4, 4]) leadership.note(soft(term, undefined, 'a1'));
+    for (const term of [3, 4, 4]) leadership.note(softState(term, undefined, 'a1'));
 
     expect(logger.lines.map(({ message, fields }) => [message, fields])).toEqual([
       ['votes', { term: 2, candidate: 'b2' }],
@@ -152,7 +156,7 @@ describe('shouldCampaignFirst', () => {
     [['a1', 'b2', 'c3', 'd4'], ['d4'], false],
     [['a1', 'b2', 'c3', 'd4'], ['d4', 'c3'], true],
     [['b2', 'c3', 'd4'], ['b2', 'c3', 'd4'], false],
-  ])('with voters %j and a1 connected to %j returns %s', (voters, connected, goes) => {
-    expect(goesFirst('a1', voters, (id) => connected.includes(id))).toBe(goes);
+  ])('with voters %j and a1 connected to %j returns %s', (voters, connected, expected) => {
+    expect(goesFirst('a1', voters, (id) => connected.includes(id))).toBe(expected);
   });
 });

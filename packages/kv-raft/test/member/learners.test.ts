@@ -10,114 +10,123 @@ import { MemoryStorage } from '../support/memory-storage.js';
 import { cluster, takesChanges, turns } from '../support/test-cluster.js';
 import type { TestCluster, TestMember } from '../support/test-cluster.js';
 
-function withV3(ids: readonly string[], options = {}): TestCluster {
+function startV3Cluster(ids: readonly string[], options = {}): TestCluster {
   return cluster([...ids], { makeV3: () => new Counter(), ...options });
 }
 
 /** Adds a learner through `via`, and returns its ID. */
 async function addLearner(
-  all: TestCluster,
+  cluster: TestCluster,
   via: TestMember,
   url = 'http://l9:2380',
 ): Promise<string> {
-  const added = await all.outcome(via.server.backend.addLearner([url]));
+  const added = await cluster.outcome(via.server.backend.addLearner([url]));
   if (!added.ok) throw new Error(JSON.stringify(added.refusal));
   return added.member.id;
 }
 
-function startAnew(all: TestCluster, id: string): TestMember {
-  const nothing = { term: 0, vote: undefined, commit: 0 };
-  return all.start(id, new MemoryStorage({ clusterId: 'c1', memberId: id }, [], nothing));
+function startEmptyMember(cluster: TestCluster, id: string): TestMember {
+  const emptyHardState = { term: 0, vote: undefined, commit: 0 };
+  return cluster.start(
+    id,
+    new MemoryStorage({ clusterId: 'c1', memberId: id }, [], emptyHardState),
+  );
 }
 
-const know = (member: TestMember, id: string): Member | undefined =>
-  member.server.backend.members().find((one) => one.id === id);
+const findMember = (member: TestMember, id: string): Member | undefined =>
+  member.server.backend.members().find((candidate) => candidate.id === id);
 
-function refusedFor(problem: string): MemberOutcome {
+function learnerRejection(problem: string): MemberOutcome {
   return { ok: false, refusal: { kind: 'learner', problem } } as MemberOutcome;
 }
 
 describe('a learner', () => {
   it('receives all writes, also by snapshot, and is not needed for quorum', async () => {
-    const one = withV3(['a1'], { snapshotCount: 5, keptEntries: 1 });
-    const first = await one.leader();
-    await takesChanges(one, first);
-    const id = await addLearner(one, first);
-    for (let i = 0; i < 20; i += 1) await one.outcome(one.write(first, `k${i}`));
+    const cluster = startV3Cluster(['a1'], { snapshotCount: 5, keptEntries: 1 });
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    const id = await addLearner(cluster, leader);
+    for (let i = 0; i < 20; i += 1) await cluster.outcome(cluster.write(leader, `k${i}`));
 
-    const learner = startAnew(one, id);
-    await one.until('the learner to catch up', () => one.value(learner, 'k19'));
-    await one.kill(id);
-    const alone = one.start('a1', await one.kill('a1'));
-    const written = await one.outcome(one.write(alone, 'without it'));
+    const learner = startEmptyMember(cluster, id);
+    await cluster.until('the learner to catch up', () => cluster.value(learner, 'k19'));
+    await cluster.kill(id);
+    const restarted = cluster.start('a1', await cluster.kill('a1'));
+    const writeOutcome = await cluster.outcome(cluster.write(restarted, 'without it'));
 
-    expect(written.ok).toBe(true);
-    expect(know(alone, id)).toMatchObject({ isLearner: true, peerUrls: ['http://l9:2380'] });
-    expect([learner, alone].map(({ server }) => server.backend.isLearner)).toEqual([true, false]);
+    expect(writeOutcome.ok).toBe(true);
+    expect(findMember(restarted, id)).toMatchObject({
+      isLearner: true,
+      peerUrls: ['http://l9:2380'],
+    });
+    expect([learner, restarted].map(({ server }) => server.backend.isLearner)).toEqual([
+      true,
+      false,
+    ]);
     expect(learner.server.backend.raftStatus()).toMatchObject({ learner: true });
-    expect(alone.server.backend.raftStatus()).not.toHaveProperty('learner');
+    expect(restarted.server.backend.raftStatus()).not.toHaveProperty('learner');
   });
 
   it('serves clients after a restart without a leader', async () => {
-    const one = withV3(['a1']);
-    const first = await one.leader();
-    await takesChanges(one, first);
-    const id = await addLearner(one, first);
-    const learner = startAnew(one, id);
-    await takesChanges(one, first);
+    const cluster = startV3Cluster(['a1']);
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    const id = await addLearner(cluster, leader);
+    const learner = startEmptyMember(cluster, id);
+    await takesChanges(cluster, leader);
     // The learner receives the last entry, but does not learn that it is committed.
-    one.network.drops = ({ kind }, _from, to) => kind === 'heartbeat' && to === id;
-    await one.outcome(one.write(first, 'last'));
-    const { commitIndex } = first.server.backend.raft;
-    await one.until('the last entry', () =>
+    cluster.network.drops = ({ kind }, _from, to) => kind === 'heartbeat' && to === id;
+    await cluster.outcome(cluster.write(leader, 'last'));
+    const { commitIndex } = leader.server.backend.raft;
+    await cluster.until('the last entry', () =>
       learner.storage.recover().entries.at(-1)?.index === commitIndex ? true : undefined,
     );
-    const storage = await one.kill(id);
-    await one.kill('a1');
+    const storage = await cluster.kill(id);
+    await cluster.kill('a1');
 
-    const { backend } = one.start(id, storage).server;
+    const { backend } = cluster.start(id, storage).server;
 
     expect(backend.caughtUp).toBe(false);
-    await one.until('the learner to be caught up', () => (backend.caughtUp ? true : undefined));
+    await cluster.until('the learner to be caught up', () => (backend.caughtUp ? true : undefined));
   });
 
   it('can be promoted once it has started and caught up, and then counts toward quorum', async () => {
     const metrics = new MemberMetrics();
-    const one = withV3(['a1'], { metrics });
-    const first = await one.leader();
-    await takesChanges(one, first);
-    const id = await addLearner(one, first);
+    const cluster = startV3Cluster(['a1'], { metrics });
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    const id = await addLearner(cluster, leader);
     const promote = (via: TestMember): Promise<MemberOutcome> =>
-      one.outcome(via.server.backend.promoteMember(id));
-    const early = await promote(first);
-    const learner = startAnew(one, id);
-    await takesChanges(one, first);
+      cluster.outcome(via.server.backend.promoteMember(id));
+    const beforeStart = await promote(leader);
+    const learner = startEmptyMember(cluster, id);
+    await takesChanges(cluster, leader);
 
     // The learner forwards the request, and the leader validates it.
     const promoted = await promote(learner);
-    const again = await promote(first);
-    await one.kill(id);
-    const written = await one.outcome(one.write(first, 'no quorum'));
+    const secondPromotion = await promote(leader);
+    await cluster.kill(id);
+    const writeOutcome = await cluster.outcome(cluster.write(leader, 'no quorum'));
 
-    expect(early).toEqual(refusedFor('not-ready'));
+    expect(beforeStart).toEqual(learnerRejection('not-ready'));
     expect(promoted).toMatchObject({ ok: true, member: { id, name: `name-${id}` } });
     expect(promoted.ok && promoted.member.isLearner).toBe(undefined);
-    expect(again).toEqual(refusedFor('votes-already'));
+    expect(secondPromotion).toEqual(learnerRejection('votes-already'));
     expect(metrics.promotions.render()).toContain('etcd_server_learner_promote_successes 1');
-    expect(written.ok).toBe(false);
+    expect(writeOutcome.ok).toBe(false);
   });
 
   it('stays a learner when its URLs change, and can be removed', async () => {
-    const three = withV3(['a1', 'b2', 'c3']);
-    const leader = await three.leader();
-    await takesChanges(three, leader);
-    const id = await addLearner(three, leader);
-    const learner = startAnew(three, id);
-    await takesChanges(three, leader);
+    const cluster = startV3Cluster(['a1', 'b2', 'c3']);
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    const id = await addLearner(cluster, leader);
+    const learner = startEmptyMember(cluster, id);
+    await takesChanges(cluster, leader);
 
-    const moved = await three.outcome(leader.server.backend.updateMember(id, ['http://m1:2380']));
-    const removed = await three.outcome(leader.server.backend.removeMember(id));
-    await three.until('its removal', () => (learner.removed ? true : undefined));
+    const moved = await cluster.outcome(leader.server.backend.updateMember(id, ['http://m1:2380']));
+    const removed = await cluster.outcome(leader.server.backend.removeMember(id));
+    await cluster.until('its removal', () => (learner.removed ? true : undefined));
 
     expect(moved).toMatchObject({
       ok: true,
@@ -128,36 +137,36 @@ describe('a learner', () => {
   });
 
   it('is never the target of a leadership transfer', async () => {
-    const one = withV3(['a1']);
-    const first = await one.leader();
-    await takesChanges(one, first);
-    const learner = startAnew(one, await addLearner(one, first));
-    await takesChanges(one, first);
+    const cluster = startV3Cluster(['a1']);
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    const learner = startEmptyMember(cluster, await addLearner(cluster, leader));
+    await takesChanges(cluster, leader);
 
-    const { term } = first.server.backend.raft;
+    const { term } = leader.server.backend.raft;
 
-    await one.outcome(first.server.handOver(1_000));
-    await one.clock.advance(1_000);
+    await cluster.outcome(leader.server.handOver(1_000));
+    await cluster.clock.advance(1_000);
     await turns();
 
-    expect(first.server.backend.raft).toMatchObject({ role: 'leader', term });
+    expect(leader.server.backend.raft).toMatchObject({ role: 'leader', term });
     expect(learner.server.backend.raft).toMatchObject({ role: 'follower', term });
   });
 
   it('is limited to one at a time, and needs a unique peer URL', async () => {
-    const one = withV3(['a1']);
-    const first = await one.leader();
-    await takesChanges(one, first);
-    await addLearner(one, first);
+    const cluster = startV3Cluster(['a1']);
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
+    await addLearner(cluster, leader);
     const add = (url: string): Promise<MemberOutcome> =>
-      one.outcome(first.server.backend.addLearner([url]));
+      cluster.outcome(leader.server.backend.addLearner([url]));
 
-    expect(await add('http://m1:2380')).toEqual(refusedFor('too-many'));
+    expect(await add('http://m1:2380')).toEqual(learnerRejection('too-many'));
     expect(await add('http://a1:2380')).toEqual({
       ok: false,
       refusal: { kind: 'peer-url-exists' },
     });
-    expect(await one.outcome(first.server.backend.promoteMember('123'))).toEqual({
+    expect(await cluster.outcome(leader.server.backend.promoteMember('123'))).toEqual({
       ok: false,
       refusal: { kind: 'not-found' },
     });
@@ -166,43 +175,43 @@ describe('a learner', () => {
 
 describe('a cluster with a member on an older version', () => {
   it('rejects learners on every member until that member is upgraded', async () => {
-    const old = new Set<NodeId>(['c3']);
-    const all = cluster(['a1', 'b2', 'c3'], {
-      makeV3: (id) => (old.has(id) ? undefined : new Counter()),
+    const oldMembers = new Set<NodeId>(['c3']);
+    const cluster = cluster(['a1', 'b2', 'c3'], {
+      makeV3: (id) => (oldMembers.has(id) ? undefined : new Counter()),
     });
-    await takesChanges(all, await all.leader());
+    await takesChanges(cluster, await cluster.leader());
     const add = (member: TestMember): Promise<MemberOutcome> =>
-      all.outcome(member.server.backend.addLearner(['http://l9:2380']));
+      cluster.outcome(member.server.backend.addLearner(['http://l9:2380']));
     const message =
       'learners can be added once all members support them; not yet supported by: name-c3';
-    const refusal = { kind: 'failed', failure: 'E_V3_MEMBERS', message };
+    const rejection = { kind: 'failed', failure: 'E_V3_MEMBERS', message };
 
-    for (const member of all.members.values()) {
-      expect(await add(member)).toEqual({ ok: false, refusal });
+    for (const member of cluster.members.values()) {
+      expect(await add(member)).toEqual({ ok: false, refusal: rejection });
     }
 
-    old.clear();
-    const newer = all.start('c3', await all.kill('c3'));
-    await all.leader();
-    await all.until('the upgraded member to publish', () => {
-      const lines = all.log.lines.filter(({ message }) => message.includes('{Name:name-c3 '));
+    oldMembers.clear();
+    const upgraded = cluster.start('c3', await cluster.kill('c3'));
+    await cluster.leader();
+    await cluster.until('the upgraded member to publish', () => {
+      const lines = cluster.log.lines.filter(({ message }) => message.includes('{Name:name-c3 '));
       return lines[1];
     });
-    await takesChanges(all, newer);
-    expect(await add(newer)).toMatchObject({ ok: true, member: { isLearner: true } });
-    expect(newer.server.backend.members().filter(({ isLearner }) => isLearner)).toHaveLength(1);
+    await takesChanges(cluster, upgraded);
+    expect(await add(upgraded)).toMatchObject({ ok: true, member: { isLearner: true } });
+    expect(upgraded.server.backend.members().filter(({ isLearner }) => isLearner)).toHaveLength(1);
   });
 
   it('accepts a learner as soon as that member reports support on connecting', async () => {
-    const all = cluster(['a1', 'b2', 'c3'], {
+    const cluster = cluster(['a1', 'b2', 'c3'], {
       makeV3: (id) => (id === 'c3' ? undefined : new Counter()),
     });
-    const leader = await all.leader();
-    await takesChanges(all, leader);
+    const leader = await cluster.leader();
+    await takesChanges(cluster, leader);
 
     leader.server.onPeerUp('c3', entryLevel.learners);
 
     const added = leader.server.backend.addLearner(['http://l9:2380']);
-    expect(await all.outcome(added)).toMatchObject({ ok: true });
+    expect(await cluster.outcome(added)).toMatchObject({ ok: true });
   });
 });

@@ -4,63 +4,63 @@ import { expect, it } from 'vitest';
 import { cluster, turns } from '../support/test-cluster.js';
 
 it('reports when a peer connected, or whether it is silent or has exited', async () => {
-  const three = cluster();
-  const { id, server } = await three.leader();
-  const [one, other] = await three.followers();
-  const link = (): unknown => server.backend.linkTo(one.id);
-  const seen = [link()];
+  const cluster = cluster();
+  const { id, server } = await cluster.leader();
+  const [follower, otherFollower] = await cluster.followers();
+  const linkState = (): unknown => server.backend.linkTo(follower.id);
+  const linkStates = [linkState()];
 
-  three.network.isolate(one.id);
+  cluster.network.isolate(follower.id);
   await turns();
-  seen.push(link());
-  await three.clock.advance(50);
-  const back = three.clock.now();
-  three.network.isolate(one.id, false);
+  linkStates.push(linkState());
+  await cluster.clock.advance(50);
+  const reconnectedAt = cluster.clock.now();
+  cluster.network.isolate(follower.id, false);
   await turns();
-  seen.push(link());
-  const storage = await three.kill(one.id);
+  linkStates.push(linkState());
+  const storage = await cluster.kill(follower.id);
   await turns();
-  seen.push(link());
-  three.start(one.id, storage);
+  linkStates.push(linkState());
+  cluster.start(follower.id, storage);
   await turns();
-  three.network.isolate(one.id);
+  cluster.network.isolate(follower.id);
   await turns();
-  seen.push(link());
+  linkStates.push(linkState());
 
-  expect(seen).toEqual([0, 'silent', back, 'ended', 'silent']);
-  expect(other.server.backend.linkTo(id)).toBe(0);
+  expect(linkStates).toEqual([0, 'silent', reconnectedAt, 'ended', 'silent']);
+  expect(otherFollower.server.backend.linkTo(id)).toBe(0);
 });
 
 it('elects the lowest ID in a new cluster without waiting for an election timeout', async () => {
-  const three = cluster();
+  const cluster = cluster();
 
-  const leader = await three.leader();
+  const leader = await cluster.leader();
 
   expect([leader.id, leader.server.backend.raft.term]).toEqual(['a1', 2]);
-  expect(three.clock.now()).toBeLessThan(500);
+  expect(cluster.clock.now()).toBeLessThan(500);
 });
 
 it("elects a new leader immediately when the leader's process exits", async () => {
-  const three = cluster();
-  const leader = await three.leader();
-  const from = three.clock.now();
+  const cluster = cluster();
+  const leader = await cluster.leader();
+  const startTime = cluster.clock.now();
 
-  await three.kill(leader.id);
-  await three.leader();
+  await cluster.kill(leader.id);
+  await cluster.leader();
 
-  expect(three.clock.now() - from).toBeLessThan(500);
+  expect(cluster.clock.now() - startTime).toBeLessThan(500);
 });
 
 it("counts each follower's successful replies and disconnects", async () => {
-  const three = cluster();
-  const leader = await three.leader();
-  const [one] = await three.followers();
-  await three.outcome(three.write(leader, 'key'));
+  const cluster = cluster();
+  const leader = await cluster.leader();
+  const [follower] = await cluster.followers();
+  await cluster.outcome(cluster.write(leader, 'key'));
   const counts = () =>
-    leader.server.backend.followerStats().find(({ id }) => id === one.id)?.counts;
+    leader.server.backend.followerStats().find(({ id }) => id === follower.id)?.counts;
   const before = counts();
 
-  three.network.isolate(one.id);
+  cluster.network.isolate(follower.id);
   await turns();
 
   expect(before?.success).toBeGreaterThan(0);

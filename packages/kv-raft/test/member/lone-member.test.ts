@@ -11,41 +11,41 @@ import { LoneMember, firstMembers } from '../support/lone-member.js';
 import { cluster, set, turns } from '../support/test-cluster.js';
 
 /** Runs the event loop, then returns the promise's value, or 'pending' if it has not resolved. */
-async function now<T>(promise: Promise<T>): Promise<T | 'open'> {
+async function peek<T>(promise: Promise<T>): Promise<T | 'open'> {
   await turns();
   return Promise.race([promise, Promise.resolve('open' as const)]);
 }
 
-const appended = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm: 0 } as const;
+const appendAck = { kind: 'appendReply', accepted: true, hintIndex: 0, hintTerm: 0 } as const;
 
 describe('a client request', () => {
   it('times out at the first tick after five seconds plus two election timeouts', async () => {
     const member = new LoneMember({ strictReconfigCheck: false });
     const { backend } = member.server;
-    const ends: string[] = [];
-    const ask = (): void => {
-      const asked = {
+    const completions: string[] = [];
+    const sendRequests = (): void => {
+      const requests = {
         write: backend.write(set('key')),
         read: backend.readBarrier(),
         change: backend.removeMember('c3'),
       };
-      for (const [what, outcome] of Object.entries(asked)) {
-        void outcome.then(() => ends.push(`${member.clock.now()}: ${what}`));
+      for (const [kind, outcome] of Object.entries(requests)) {
+        void outcome.then(() => completions.push(`${member.clock.now()}: ${kind}`));
       }
     };
-    ask();
+    sendRequests();
     await member.clock.advance(1);
-    ask();
+    sendRequests();
     await member.clock.advance(99);
     for (let tick = 0; tick < 75; tick += 1) {
       await member.clock.advance(100);
       await turns(2);
     }
 
-    const all = ['change', 'read', 'write'];
-    expect(ends.sort()).toEqual([
-      ...all.map((what) => `7000: ${what}`),
-      ...all.map((what) => `7100: ${what}`),
+    const kinds = ['change', 'read', 'write'];
+    expect(completions.sort()).toEqual([
+      ...kinds.map((kind) => `7000: ${kind}`),
+      ...kinds.map((kind) => `7100: ${kind}`),
     ]);
   });
 
@@ -55,84 +55,84 @@ describe('a client request', () => {
     void member.server.backend.write(set('key'));
     await turns();
     member.take('propose');
-    const refusal = { kind: 'proposalRefused', requestIds: [1], reason: 'not-leader' } as const;
-    member.server.onHostMessage('b2', refusal);
+    const rejection = { kind: 'proposalRefused', requestIds: [1], reason: 'not-leader' } as const;
+    member.server.onHostMessage('b2', rejection);
     await turns();
-    const atOnce = member.take('propose').length;
+    const resentImmediately = member.take('propose').length;
     await member.clock.advance(100);
     await turns();
 
-    const atTick = member.take('propose').length;
-    member.server.onHostMessage('b2', refusal);
+    const resentAtTick = member.take('propose').length;
+    member.server.onHostMessage('b2', rejection);
     await member.hears({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
 
-    expect([atOnce, atTick]).toEqual([0, 1]);
+    expect([resentImmediately, resentAtTick]).toEqual([0, 1]);
     expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
   it.each(['this member', 'another member'])(
     'is submitted only once when %s becomes leader while it waits',
-    async (who) => {
+    async (newLeader) => {
       const member = new LoneMember();
       await member.follows();
       await member.hears({ kind: 'timeoutNow', term: 5 });
-      const asked = member.server.backend.write(set('key'));
+      const pending = member.server.backend.write(set('key'));
       await turns();
-      if (who === 'this member') {
+      if (newLeader === 'this member') {
         await member.hears({ kind: 'voteReply', term: 6, preVote: false, granted: true });
-        await member.hears({ ...appended, term: 6, index: 4 });
+        await member.hears({ ...appendAck, term: 6, index: 4 });
       } else {
         await member.hears({ kind: 'heartbeat', term: 7, readRound: 0, commit: 0 });
       }
 
-      const isIt = (data: Uint8Array): boolean => String(data).includes('/1/key');
+      const isTestWrite = (data: Uint8Array): boolean => String(data).includes('/1/key');
       // Collect the messages sent to another leader, or the log indexes if this member leads.
-      const handedOver = member.sent.flatMap<unknown>((message) => {
-        if (message.kind === 'propose') return message.commands.some(isIt) ? [message] : [];
+      const submissions = member.sent.flatMap<unknown>((message) => {
+        if (message.kind === 'propose') return message.commands.some(isTestWrite) ? [message] : [];
         const entries = message.kind === 'append' ? message.entries : [];
-        return entries.filter(({ data }) => isIt(data)).map(({ index }) => index);
+        return entries.filter(({ data }) => isTestWrite(data)).map(({ index }) => index);
       });
-      expect(new Set(handedOver).size).toBe(1);
-      expect(await now(asked)).toBe('open');
+      expect(new Set(submissions).size).toBe(1);
+      expect(await peek(pending)).toBe('open');
     },
   );
 
   it("is not completed by another member's request with the same sequence number", async () => {
     const member = new LoneMember();
     await member.follows();
-    const asked = member.server.backend.write(set('key'));
+    const pending = member.server.backend.write(set('key'));
     await member.gets([setEntry(4, 'other', 'x', { sequence: 1 })], 4);
 
     expect(member.server.backend.raft.appliedIndex).toBe(4);
-    expect(await now(asked)).toBe('open');
+    expect(await peek(pending)).toBe('open');
   });
 
   it('fails when a peer reports that this member was removed', async () => {
     const member = new LoneMember();
-    const asked = member.server.backend.write(set('key'));
+    const pending = member.server.backend.write(set('key'));
 
     member.server.onRemoved();
 
-    expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+    expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
   });
 });
 
 describe('a forwarded request on the leader', () => {
-  async function leader(): Promise<LoneMember> {
+  async function startLeader(): Promise<LoneMember> {
     const member = new LoneMember();
     await member.leads();
-    await member.hears({ ...appended, term: 6, index: firstMembers.length + 1 });
+    await member.hears({ ...appendAck, term: 6, index: firstMembers.length + 1 });
     member.take('append');
     return member;
   }
 
   it('is handled without waiting for a tick if it is a read', async () => {
-    const member = await leader();
+    const member = await startLeader();
 
     member.server.onHostMessage('b2', { kind: 'readIndex', round: 7 });
     await turns();
-    const [question] = member.take('heartbeat');
-    await member.hears({ kind: 'heartbeatReply', term: 6, readRound: question?.readRound ?? 0 });
+    const [heartbeat] = member.take('heartbeat');
+    await member.hears({ kind: 'heartbeatReply', term: 6, readRound: heartbeat?.readRound ?? 0 });
 
     expect(member.take('readIndexAnswer')).toMatchObject([{ to: 'b2', round: 7 }]);
   });
@@ -140,7 +140,7 @@ describe('a forwarded request on the leader', () => {
   it.each(['propose', 'handOn'] as const)(
     'is handled without waiting for a tick if it is a %s message',
     async (kind) => {
-      const member = await leader();
+      const member = await startLeader();
       const command = encodeRequest({ session: 9, sequence: 1, low: 1 }, set('key'));
 
       member.server.onHostMessage('b2', { kind, commands: [command] });
@@ -152,9 +152,15 @@ describe('a forwarded request on the leader', () => {
   );
 
   it('is handled without waiting for a tick if it is a membership change', async () => {
-    const member = await leader();
-    const unknown = { kind: 'remove', id: 'd4', peerUrls: [], session: 9, sequence: 3 };
-    const change = Buffer.from(JSON.stringify(unknown));
+    const member = await startLeader();
+    const unknownMemberRemoval = {
+      kind: 'remove',
+      id: 'd4',
+      peerUrls: [],
+      session: 9,
+      sequence: 3,
+    };
+    const change = Buffer.from(JSON.stringify(unknownMemberRemoval));
 
     member.server.onHostMessage('b2', { kind: 'proposeChange', requestId: 3, change });
     await turns();
@@ -182,29 +188,30 @@ describe('leadership', () => {
     const member = new LoneMember({ failover: 'etcd' });
     await member.follows(5);
     await member.follows(6);
-    const asked = member.server.backend.readBarrierV3();
+    const pending = member.server.backend.readBarrierV3();
     await turns();
     for (let tick = 0; tick < 25; tick += 1) {
       await member.clock.advance(100);
       await turns(2);
     }
     const { leaderId } = member.server.backend.raft;
-    const leaderless = await now(asked);
+    const whileLeaderless = await peek(pending);
     await member.follows(9);
 
-    expect([leaderId, leaderless]).toEqual([undefined, 'open']);
-    expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_LEADER_CHANGED' });
+    expect([leaderId, whileLeaderless]).toEqual([undefined, 'open']);
+    expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_LEADER_CHANGED' });
   });
 
   it('resets the follower statistics on reelection', async () => {
     const member = new LoneMember();
-    const counts = () => member.server.backend.followerStats().map((one) => one.counts.success);
+    const counts = () =>
+      member.server.backend.followerStats().map((follower) => follower.counts.success);
     await member.leads(5);
-    await member.hears({ ...appended, term: 6, index: 4 });
-    const first = counts();
+    await member.hears({ ...appendAck, term: 6, index: 4 });
+    const firstTermCounts = counts();
     await member.leads(9);
 
-    expect([first, counts()]).toEqual([
+    expect([firstTermCounts, counts()]).toEqual([
       [1, 0],
       [0, 0],
     ]);
@@ -213,29 +220,29 @@ describe('leadership', () => {
   it('accepts v3 commands only after applying what members published in earlier terms', async () => {
     const member = new LoneMember({ v3: new Counter() });
     const { backend } = member.server;
-    const ask = () => now(backend.writeV3(add(1)));
+    const writeV3 = () => peek(backend.writeV3(add(1)));
     await member.leads();
-    const early = await ask();
-    await member.hears({ ...appended, term: 6, index: 4 });
+    const beforeApply = await writeV3();
+    await member.hears({ ...appendAck, term: 6, index: 4 });
 
-    expect(early).toMatchObject({ ok: false, failure: 'E_V3_MEMBERS' });
-    expect(await ask()).toBe('open');
+    expect(beforeApply).toMatchObject({ ok: false, failure: 'E_V3_MEMBERS' });
+    expect(await writeV3()).toBe('open');
   });
 
   it('rejects v3 commands while a v2-only peer is connected', async () => {
     const member = new LoneMember({ v3: new Counter() });
-    const ask = () => now(member.server.backend.writeV3(add(1)));
+    const writeV3 = () => peek(member.server.backend.writeV3(add(1)));
     await member.leads();
-    await member.hears({ ...appended, term: 6, index: 4 });
+    await member.hears({ ...appendAck, term: 6, index: 4 });
     await member.up('b2', entryLevel.v2);
-    const connected = await ask();
+    const whileConnected = await writeV3();
     await member.down('b2');
 
-    expect(connected).toMatchObject({
+    expect(whileConnected).toMatchObject({
       ok: false,
       message: expect.stringContaining('b2') as string,
     });
-    expect(await ask()).toBe('open');
+    expect(await writeV3()).toBe('open');
   });
 
   it('rejects v3 commands if the leader itself supports only v2', async () => {
@@ -244,7 +251,7 @@ describe('leadership', () => {
     await member.up('b2', entryLevel.learners);
     await member.up('c3', entryLevel.learners);
 
-    const outcome = await now(member.server.backend.writeV3(add(1)));
+    const outcome = await peek(member.server.backend.writeV3(add(1)));
 
     expect(outcome).toMatchObject({ ok: false, message: expect.stringContaining('a1') as string });
   });
@@ -252,7 +259,7 @@ describe('leadership', () => {
   it('appends the proposals batched during a slow write before a transfer', async () => {
     const member = new LoneMember();
     await member.leads();
-    await member.hears({ ...appended, term: 6, index: 4 });
+    await member.hears({ ...appendAck, term: 6, index: 4 });
     member.storage.hold();
     void member.server.backend.write(set('first'));
     await turns();
@@ -273,32 +280,32 @@ describe('leadership', () => {
   it.each([
     ['quick', 'b2'],
     ['etcd', 'c3'],
-  ] as const)('is transferred in %s mode to %s', async (failover, next) => {
+  ] as const)('is transferred in %s mode to %s', async (failover, target) => {
     const member = new LoneMember({ failover });
     await member.up('c3');
     await member.clock.advance(10);
     await member.leads();
-    await member.hears({ ...appended, term: 6, index: 4 });
+    await member.hears({ ...appendAck, term: 6, index: 4 });
     // The leader's first entry is followed by the cluster version and its published name.
-    for (const from of ['b2', 'c3']) await member.hears({ ...appended, term: 6, index: 6, from });
+    for (const from of ['b2', 'c3']) await member.hears({ ...appendAck, term: 6, index: 6, from });
     member.take('timeoutNow');
 
     void member.server.handOver(100);
     await turns();
 
-    expect(member.take('timeoutNow').map(({ to }) => to)).toEqual([next]);
+    expect(member.take('timeoutNow').map(({ to }) => to)).toEqual([target]);
   });
 });
 
 describe('a starting member', () => {
   it('becomes leader and publishes immediately if it is the only member', async () => {
-    const one = cluster(['a1']);
-    const { server } = one.member('a1');
+    const cluster = cluster(['a1']);
+    const { server } = cluster.member('a1');
     const before = server.backend.isPublished;
     await turns();
 
     expect([before, server.backend.isPublished]).toEqual([false, true]);
-    expect([server.backend.raft.leaderId, one.clock.now()]).toEqual(['a1', 0]);
+    expect([server.backend.raft.leaderId, cluster.clock.now()]).toEqual(['a1', 0]);
     expect(server.clusterId).toBe('c1');
   });
 
@@ -307,21 +314,21 @@ describe('a starting member', () => {
     const member = new LoneMember({}, entries, 4);
     await member.follows();
 
-    const sent = member.take('propose').flatMap(({ commands }) => commands.map(String));
+    const proposed = member.take('propose').flatMap(({ commands }) => commands.map(String));
 
-    expect(sent).toEqual([expect.stringContaining('name-a1')]);
+    expect(proposed).toEqual([expect.stringContaining('name-a1')]);
   });
 
   it('campaigns early only once, not at every tick', async () => {
     const member = new LoneMember();
     await member.up('b2');
-    const first = member.take('voteRequest').length;
+    const initialRequests = member.take('voteRequest').length;
     for (let tick = 0; tick < 5; tick += 1) {
       await member.clock.advance(100);
       await turns(2);
     }
 
-    expect(first).toBeGreaterThan(0);
+    expect(initialRequests).toBeGreaterThan(0);
     expect(member.take('voteRequest')).toEqual([]);
   });
 
@@ -338,7 +345,7 @@ describe('a starting member', () => {
     ['a small', 100, 1],
   ])(
     'recovered from %s snapshot of %i bytes takes %i new snapshots after a few small entries',
-    async (_, bytes, taken) => {
+    async (_, bytes, expectedSnapshots) => {
       const source = new Applier(nobody);
       for (const entry of firstMembers) source.apply(entry);
       const snapshot = { meta: source.snapshotMeta, chunks: snapshotOf(source), bytes };
@@ -351,17 +358,17 @@ describe('a starting member', () => {
         [4, 5].map((index) => setEntry(index, 'key', 'x')),
         5,
       );
-      const early = member.storage.committed.length;
+      const afterTwoEntries = member.storage.committed.length;
       await member.gets([setEntry(6, 'key', 'x')], 6);
 
-      expect([early, member.storage.committed.length]).toEqual([0, taken]);
+      expect([afterTwoEntries, member.storage.committed.length]).toEqual([0, expectedSnapshots]);
     },
   );
 });
 
 describe('a snapshot from the leader', () => {
   /** The snapshot contains the bootstrap members except for c3, and v3 data. */
-  async function restores(member: LoneMember): Promise<void> {
+  async function installLeaderSnapshot(member: LoneMember): Promise<void> {
     const source = new Applier(nobody, { v3: new Counter() });
     for (const entry of [...firstMembers, ofV3(4), removal(5, 'c3')]) source.apply(entry);
     const meta = source.snapshotMeta;
@@ -375,7 +382,7 @@ describe('a snapshot from the leader', () => {
   it('updates the peers, the removed members and the required entry level', async () => {
     const member = new LoneMember({ v3: new Counter() });
     await member.follows();
-    await restores(member);
+    await installLeaderSnapshot(member);
 
     expect(member.peers.at(-1)?.map(({ id }) => id)).toEqual(['b2']);
     expect([member.removed, member.levels]).toEqual([['c3'], [entryLevel.v3]]);
@@ -384,8 +391,8 @@ describe('a snapshot from the leader', () => {
   it('makes the outcome of a sent write unknown if the member is then removed', async () => {
     const member = new LoneMember({ v3: new Counter() });
     await member.follows();
-    const asked = member.server.backend.write(set('key'));
-    await restores(member);
+    const pending = member.server.backend.write(set('key'));
+    await installLeaderSnapshot(member);
     await member.hears({
       kind: 'append',
       term: 5,
@@ -396,20 +403,20 @@ describe('a snapshot from the leader', () => {
     });
 
     expect(member.server.backend.isRemoved('a1')).toBe(true);
-    expect(await now(asked)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+    expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
   });
 
   it('releases a deferred rejection of a membership change', async () => {
     const member = new LoneMember({ v3: new Counter(), strictReconfigCheck: false });
     await member.follows();
-    const asked = member.server.backend.removeMember('c3');
+    const pending = member.server.backend.removeMember('c3');
     await turns();
     const error = { code: 'removed', message: '{"kind":"removed"}' };
     member.server.onHostMessage('b2', { kind: 'changeAnswer', requestId: 1, error });
-    const before = await now(asked);
-    await restores(member);
+    const before = await peek(pending);
+    await installLeaderSnapshot(member);
 
-    expect([before, await now(asked)]).toEqual([
+    expect([before, await peek(pending)]).toEqual([
       'open',
       { ok: false, refusal: { kind: 'removed' } },
     ]);
@@ -447,14 +454,14 @@ describe('a disk failure reported in the background', () => {
 
 it('close() waits for a snapshot that is being written', async () => {
   const member = new LoneMember({ snapshotCount: 3 });
-  let goOn = (): void => undefined;
-  member.storage.beforeSnapshot = () => new Promise((resolve) => (goOn = resolve));
+  let resume = (): void => undefined;
+  member.storage.beforeSnapshot = () => new Promise((resolve) => (resume = resolve));
   await member.follows();
   await member.gets([setEntry(4, 'key', 'x')], 4);
 
   const closed = member.server.close().then(() => 'closed');
-  const early = await now(closed);
-  goOn();
+  const whileWriting = await peek(closed);
+  resume();
 
-  expect([early, await now(closed)]).toEqual(['open', 'closed']);
+  expect([whileWriting, await peek(closed)]).toEqual(['open', 'closed']);
 });

@@ -6,54 +6,54 @@ import { MemoryStorage } from '../support/memory-storage.js';
 import { cluster, namesPublished } from '../support/test-cluster.js';
 
 const ids = ['a1', 'b2', 'c3'];
-const first = ids.map((id, i) => memberEntry(i + 1, id));
+const bootstrapEntries = ids.map((id, i) => memberEntry(i + 1, id));
 
 it.each([
-  ['only the bootstrap entries', first, { term: 1, vote: undefined, commit: 3 }],
+  ['only the bootstrap entries', bootstrapEntries, { term: 1, vote: undefined, commit: 3 }],
   [
     'the bootstrap entries and a vote for a member that did not know it',
-    first,
+    bootstrapEntries,
     { term: 9, vote: 'b2', commit: 3 },
   ],
   ['an empty log, like a joining member', [], { term: 0, vote: undefined, commit: 0 }],
-])('stops a known member that restarts with %s', async (_with, entries, hardState) => {
-  const three = cluster(ids);
-  await namesPublished(three, await three.leader());
-  await three.kill('c3');
+])('stops a known member that restarts with %s', async (_label, entries, hardState) => {
+  const cluster = cluster(ids);
+  await namesPublished(cluster, await cluster.leader());
+  await cluster.kill('c3');
 
-  const empty = three.start(
+  const wiped = cluster.start(
     'c3',
     new MemoryStorage({ clusterId: 'c1', memberId: 'c3' }, entries, hardState),
   );
 
-  const error = await three.until('a fatal error', () => empty.fatal[0]);
+  const error = await cluster.until('a fatal error', () => wiped.fatal[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
 it("detects lost data through a peer that has not applied the member's publish entry yet", async () => {
-  const three = cluster(ids);
-  const [behind, lost] = await three.followers();
-  behind.storage.hold();
-  const leader = await three.leader();
-  await namesPublished(three, leader);
-  await three.kill(leader.id);
-  await three.kill(lost.id);
+  const cluster = cluster(ids);
+  const [lagging, lost] = await cluster.followers();
+  lagging.storage.hold();
+  const leader = await cluster.leader();
+  await namesPublished(cluster, leader);
+  await cluster.kill(leader.id);
+  await cluster.kill(lost.id);
 
-  const empty = three.start(lost.id);
+  const wiped = cluster.start(lost.id);
 
-  const error = await three.until('a fatal error', () => empty.fatal[0]);
+  const error = await cluster.until('a fatal error', () => wiped.fatal[0]);
   expect(error).toMatchObject({ code: 'E_BOOTSTRAPPED_BEFORE' });
 });
 
 it('keeps running a restarted member that still has its data', async () => {
-  const three = cluster(ids);
-  const leader = await three.leader();
-  await namesPublished(three, leader);
-  const [follower] = await three.followers();
+  const cluster = cluster(ids);
+  const leader = await cluster.leader();
+  await namesPublished(cluster, leader);
+  const [follower] = await cluster.followers();
 
-  const again = three.start(follower.id, await three.kill(follower.id));
-  await three.outcome(three.write(leader, 'k'));
-  await three.until('the write', () => three.value(again, 'k'));
+  const restarted = cluster.start(follower.id, await cluster.kill(follower.id));
+  await cluster.outcome(cluster.write(leader, 'k'));
+  await cluster.until('the write', () => cluster.value(restarted, 'k'));
 
-  expect(again.fatal).toEqual([]);
+  expect(restarted.fatal).toEqual([]);
 });

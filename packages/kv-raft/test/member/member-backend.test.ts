@@ -14,7 +14,7 @@ import { add } from '../support/counter.js';
 import { entry, hard, identity, memberEntry } from '../support/entries.js';
 import { set } from '../support/test-cluster.js';
 
-type Facts = {
+type FixtureOptions = {
   readonly core?: Partial<Status>;
   readonly leadership?: object;
   readonly options?: object;
@@ -24,25 +24,25 @@ type Facts = {
   readonly members?: readonly string[];
 };
 
-const electionMs = 1_000;
+const electionTimeoutMs = 1_000;
 
 /** Creates member a1, whose recovered log ends at entry 5 and is committed up to entry 3. */
-async function made(facts: Facts = {}) {
+async function createFixture(overrides: FixtureOptions = {}) {
   const clock = new ManualClock({ wallTime: 999_950 });
   await clock.advance(50);
-  const asked: unknown[] = [];
-  const ask =
-    <T>(what: string, answer: T) =>
-    (...given: unknown[]): Promise<T> => {
-      asked.push([what, ...given]);
-      return Promise.resolve(answer);
+  const calls: unknown[] = [];
+  const stub =
+    <T>(name: string, result: T) =>
+    (...args: unknown[]): Promise<T> => {
+      calls.push([name, ...args]);
+      return Promise.resolve(result);
     };
   const applier = new Applier(nobody);
-  for (const [i, id] of (facts.members ?? ['a1', 'b2']).entries()) {
+  for (const [i, id] of (overrides.members ?? ['a1', 'b2']).entries()) {
     applier.apply(memberEntry(i + 1, id));
   }
-  const read = facts.read ?? { ok: true };
-  const parts = {
+  const read = overrides.read ?? { ok: true };
+  const components = {
     options: {
       name: 'one',
       recovered: { identity, hardState: hard(1, 3), entries: [entry(5, 1)] },
@@ -50,31 +50,34 @@ async function made(facts: Facts = {}) {
       failover: 'quick',
       quorumRead: 'index',
       raft: { electionTicks: 10 },
-      tickMs: electionMs / 10,
+      tickMs: electionTimeoutMs / 10,
       storage: { stats: { fsyncs: 4, lastSavedIndex: 5, lastFsyncMs: 1 } },
-      setLogLevel: (level: string) => void asked.push(['setLogLevel', level]),
-      ...facts.options,
+      setLogLevel: (level: string) => void calls.push(['setLogLevel', level]),
+      ...overrides.options,
     },
     applier,
-    core: { role: 'follower', term: 3, commit: 4, leader: 'b2', ...facts.core },
-    proposals: { add: ask('propose', facts.outcome ?? { ok: true, answer: undefined }), size: 7 },
-    reads: { wait: ask('read', read) },
-    v3Reads: { wait: ask('readV3', read) },
-    changes: { ask: ask('change', { ok: true }) },
-    leadership: { changes: 6, leaderSinceWallTime: 9, ...facts.leadership },
+    core: { role: 'follower', term: 3, commit: 4, leader: 'b2', ...overrides.core },
+    proposals: {
+      add: stub('propose', overrides.outcome ?? { ok: true, answer: undefined }),
+      size: 7,
+    },
+    reads: { wait: stub('read', read) },
+    v3Reads: { wait: stub('readV3', read) },
+    changes: { ask: stub('change', { ok: true }) },
+    leadership: { changes: 6, leaderSinceWallTime: 9, ...overrides.leadership },
     stats: new RaftStats(clock),
     linkTo: (id: string) => (id === 'b2' ? 5 : 'silent'),
     isPublished: () => true,
-    diskFull: () => facts.diskFull === true,
+    diskFull: () => overrides.diskFull === true,
     isRestoring: () => false,
-    schedule: () => void asked.push('schedule'),
+    schedule: () => void calls.push('schedule'),
   };
-  const backend = new MemberBackend(parts as unknown as BackendParts);
-  return { clock, asked, applier, backend };
+  const backend = new MemberBackend(components as unknown as BackendParts);
+  return { clock, asked: calls, applier, backend };
 }
 
 describe('MemberBackend.caughtUp', () => {
-  const times = [0, electionMs - 1, electionMs];
+  const times = [0, electionTimeoutMs - 1, electionTimeoutMs];
   it.each([
     ['is true once the whole recovered log is applied', 5, ['a1', 'b2'], [true, true, true]],
     [
@@ -90,49 +93,49 @@ describe('MemberBackend.caughtUp', () => {
       [false, false, false],
     ],
     ['stays false while committed entries are unapplied', 2, ['a1', 'b2'], [false, false, false]],
-  ])('%s', async (_what, applied, members, caughtUp) => {
-    const { clock, applier, backend } = await made({ members });
+  ])('%s', async (_label, applied, members, caughtUp) => {
+    const { clock, applier, backend } = await createFixture({ members });
     for (let i = members.length + 1; i <= applied; i += 1) {
       applier.apply({ ...entry(i, 1), kind: 'noop', data: Buffer.of() } as never);
     }
 
-    const seen: boolean[] = [];
-    for (const [i, at] of times.entries()) {
-      await clock.advance(at - (times[i - 1] ?? 0));
-      seen.push(backend.caughtUp);
+    const actual: boolean[] = [];
+    for (const [i, time] of times.entries()) {
+      await clock.advance(time - (times[i - 1] ?? 0));
+      actual.push(backend.caughtUp);
     }
 
-    expect(seen).toEqual(caughtUp);
+    expect(actual).toEqual(caughtUp);
   });
 
   it('is true if the recovered log is empty', async () => {
     const recovered = { identity, hardState: hard(0), entries: [] };
 
-    const { backend } = await made({ members: [], options: { recovered } });
+    const { backend } = await createFixture({ members: [], options: { recovered } });
 
     expect(backend.caughtUp).toBe(true);
   });
 });
 
 describe('MemberBackend requests', () => {
-  const answer = { ok: true, event: {} };
-  const refused = { ok: false, failure: 'E_RAFT_TIMEOUT' } as const;
+  const result = { ok: true, event: {} };
+  const timedOut = { ok: false, failure: 'E_RAFT_TIMEOUT' } as const;
 
   it.each([
-    ['the result of a write', { ok: true, answer }, answer, { ok: true, answer }],
+    ['the result of a write', { ok: true, answer: result }, result, { ok: true, answer: result }],
     [
       'E_RAFT_CANCELLED for a v2 write without a result',
       { ok: true, answer: undefined },
       { ok: false, failure: 'E_RAFT_CANCELLED' },
       { ok: true, answer: undefined },
     ],
-    ['the failure of a write', refused, refused, refused],
-  ] as const)('returns %s', async (_what, outcome, ofV2, ofV3) => {
-    const { asked, backend } = await made({ outcome });
+    ['the failure of a write', timedOut, timedOut, timedOut],
+  ] as const)('returns %s', async (_label, outcome, v2Outcome, v3Outcome) => {
+    const { asked: calls, backend } = await createFixture({ outcome });
 
-    expect(await backend.write(set('key'))).toEqual(ofV2);
-    expect(await backend.writeV3(add(1))).toEqual(ofV3);
-    expect(asked).toEqual([
+    expect(await backend.write(set('key'))).toEqual(v2Outcome);
+    expect(await backend.writeV3(add(1))).toEqual(v3Outcome);
+    expect(calls).toEqual([
       ['propose', set('key')],
       'schedule',
       ['propose', { kind: 'v3', ...add(1) }],
@@ -141,33 +144,36 @@ describe('MemberBackend requests', () => {
   });
 
   it('rejects writes immediately while the disk is full', async () => {
-    const { asked, backend } = await made({ diskFull: true });
+    const { asked: calls, backend } = await createFixture({ diskFull: true });
 
     const outcomes = [await backend.write(set('key')), await backend.writeV3(add(1))];
 
-    const full = { ok: false, failure: 'E_DISK_FULL' };
-    expect([outcomes, asked]).toEqual([[full, full], []]);
+    const diskFull = { ok: false, failure: 'E_DISK_FULL' };
+    expect([outcomes, calls]).toEqual([[diskFull, diskFull], []]);
   });
 
   it.each([
     ['index', { ok: true }, [['read'], 'schedule', ['readV3'], 'schedule']],
-    ['index', refused, [['read'], 'schedule', ['readV3'], 'schedule']],
+    ['index', timedOut, [['read'], 'schedule', ['readV3'], 'schedule']],
     [
       'log',
       { ok: true },
       [['propose', { kind: 'barrier' }], 'schedule', ['propose', { kind: 'barrier' }], 'schedule'],
     ],
-  ] as const)('serves read barriers with quorumRead=%s: %o', async (quorumRead, read, ways) => {
-    const { asked, backend } = await made({ options: { quorumRead }, read });
+  ] as const)(
+    'serves read barriers with quorumRead=%s: %o',
+    async (quorumRead, read, expectedCalls) => {
+      const { asked: calls, backend } = await createFixture({ options: { quorumRead }, read });
 
-    const outcomes = [await backend.readBarrier(), await backend.readBarrierV3()];
+      const outcomes = [await backend.readBarrier(), await backend.readBarrierV3()];
 
-    expect(outcomes).toStrictEqual([read, read]);
-    expect(asked).toEqual(ways);
-  });
+      expect(outcomes).toStrictEqual([read, read]);
+      expect(calls).toEqual(expectedCalls);
+    },
+  );
 
   it('submits membership changes with sorted URLs', async () => {
-    const { clock, asked, backend } = await made();
+    const { clock, asked: calls, backend } = await createFixture();
     const urls = ['http://y:1', 'http://x:1'];
     const peerUrls = [...urls].sort();
 
@@ -179,7 +185,7 @@ describe('MemberBackend requests', () => {
     await backend.updateMember('b2', urls);
 
     const id = runtimeMemberId(urls, 1_000_000);
-    expect(asked).toEqual(
+    expect(calls).toEqual(
       [
         { kind: 'add', id, peerUrls },
         { kind: 'addLearner', id, peerUrls },
@@ -193,22 +199,22 @@ describe('MemberBackend requests', () => {
 
 it('moveLeader gives up after one election timeout', async () => {
   const core = { role: 'leader', transferLeadership: () => ({ ok: true }) } as Partial<Status>;
-  const { clock, asked, backend } = await made({ core });
-  void backend.moveLeader('b2').then((moved) => asked.push(moved));
+  const { clock, asked: calls, backend } = await createFixture({ core });
+  void backend.moveLeader('b2').then((moved) => calls.push(moved));
 
-  await clock.advance(electionMs - 1);
-  expect(asked).toEqual(['schedule']);
+  await clock.advance(electionTimeoutMs - 1);
+  expect(calls).toEqual(['schedule']);
   await clock.advance(1);
-  expect(asked).toEqual(['schedule', false]);
+  expect(calls).toEqual(['schedule', false]);
 });
 
 describe('MemberBackend status', () => {
   it('reports its identity, the leader and the cluster state', async () => {
-    const { applier, asked, backend } = await made();
+    const { applier, asked: calls, backend } = await createFixture();
 
     backend.setLogLevel('debug');
 
-    expect(asked).toEqual([['setLogLevel', 'debug']]);
+    expect(calls).toEqual([['setLogLevel', 'debug']]);
     expect([backend.clusterId, backend.memberId]).toEqual(['c1', 'a1']);
     expect([backend.failover, backend.isPublished, backend.isLearner]).toEqual([
       'quick',
@@ -226,7 +232,10 @@ describe('MemberBackend status', () => {
   });
 
   it('reports a configured version, and no leader if there is none', async () => {
-    const { backend } = await made({ options: { version: '3.6.14' }, core: { leader: undefined } });
+    const { backend } = await createFixture({
+      options: { version: '3.6.14' },
+      core: { leader: undefined },
+    });
 
     expect([backend.versions.server, backend.leader()]).toEqual(['3.6.14', undefined]);
   });
@@ -237,8 +246,11 @@ describe('MemberBackend status', () => {
     ['as a candidate', 'candidate', undefined, 50, 0, 'candidate'],
   ] as const)(
     'reports the Raft state %s',
-    async (_how, role, leader, leaderlessSince, leaderlessMs, told) => {
-      const { backend } = await made({ core: { role, leader }, leadership: { leaderlessSince } });
+    async (_label, role, leader, leaderlessSince, leaderlessMs, reportedRole) => {
+      const { backend } = await createFixture({
+        core: { role, leader },
+        leadership: { leaderlessSince },
+      });
 
       expect(backend.raft).toEqual({
         term: 3,
@@ -246,7 +258,7 @@ describe('MemberBackend status', () => {
         commitIndex: 4,
         leaderId: leader,
         leaderlessMs,
-        role: told,
+        role: reportedRole,
       });
     },
   );
@@ -254,7 +266,7 @@ describe('MemberBackend status', () => {
   it('reports statistics and counters', async () => {
     const status = { role: 'leader', learners: [], progress: new Map(), id: 'a1', term: 3 };
     const core = { status: () => status } as Partial<Status>;
-    const { clock, backend } = await made({ core });
+    const { clock, backend } = await createFixture({ core });
     await clock.advance(1_000);
 
     const { name, id, startTime, leaderSince } = backend.selfStats();

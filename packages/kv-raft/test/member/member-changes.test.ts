@@ -15,11 +15,11 @@ import { nobody } from '../support/applying.js';
 import { turns } from '../support/test-cluster.js';
 
 const url = (id: string): string => `http://${id}:2380`;
-const exists: MemberRefusal = { kind: 'id-exists' };
-const timeOut: MemberRefusal = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
+const idExists: MemberRefusal = { kind: 'id-exists' };
+const timedOut: MemberRefusal = { kind: 'failed', failure: 'E_RAFT_TIMEOUT' };
 
 /** A cluster of a1 (the local member), b2 and optionally the learner l3. All have started. */
-class Setup {
+class Fixture {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
   readonly sent: string[] = [];
@@ -111,10 +111,10 @@ class Setup {
   /** Flushes, applies the proposed changes, and returns them as text. */
   async turn(): Promise<string[]> {
     this.changes.flush();
-    const now = this.proposed.splice(0);
-    for (const change of now) this.#apply(change);
+    const changes = this.proposed.splice(0);
+    for (const change of changes) this.#apply(change);
     await turns(1);
-    return now.map(({ kind, node }) => `${kind} ${node}`);
+    return changes.map(({ kind, node }) => `${kind} ${node}`);
   }
 
   #apply(change: MembershipChange): void {
@@ -124,16 +124,23 @@ class Setup {
 
   #join(kind: 'add' | 'addLearner', id: string): void {
     this.apply(kind, id);
-    const understands = { level: 3, version: '3.6.0' };
-    const command = publishCommand({ id, name: `name-${id}`, clientUrls: [], understands });
+    const capabilities = { level: 3, version: '3.6.0' };
+    const command = publishCommand({
+      id,
+      name: `name-${id}`,
+      clientUrls: [],
+      understands: capabilities,
+    });
     const index = this.applier.appliedIndex + 1;
     const data = encodeRequest({ session: 1, sequence: index, low: 1 }, command);
     this.applier.apply({ index, term: 1, kind: 'command', data, change: undefined });
   }
 }
 
-const refusal = (of: MemberRefusal): MemberOutcome[] => [{ ok: false, refusal: of }];
-const request = (sequence: number, id = 'd4'): ChangeRequest => ({
+const rejectedOutcomes = (rejection: MemberRefusal): MemberOutcome[] => [
+  { ok: false, refusal: rejection },
+];
+const addRequest = (sequence: number, id = 'd4'): ChangeRequest => ({
   kind: 'add',
   id,
   peerUrls: [url(id)],
@@ -149,102 +156,105 @@ describe('MemberChanges on the leader', () => {
     ['addLearner', 'd4', 'addLearner d4', { isLearner: true }],
     ['promote', 'l3', 'add l3', { name: 'name-l3' }],
   ] as const)('proposes %s of %s as the entry "%s"', async (kind, id, entry, member) => {
-    const setup = new Setup({ learner: kind === 'promote' });
-    const outcomes = setup.ask(kind, id, ['http://new']);
-    const asked = setup.turnsAsked;
-    setup.changes.flush();
+    const fixture = new Fixture({ learner: kind === 'promote' });
+    const outcomes = fixture.ask(kind, id, ['http://new']);
+    const scheduleCalls = fixture.turnsAsked;
+    fixture.changes.flush();
 
-    expect(await setup.turn()).toEqual([entry]);
-    expect(asked).toBe(1);
+    expect(await fixture.turn()).toEqual([entry]);
+    expect(scheduleCalls).toBe(1);
     expect(outcomes).toMatchObject([{ ok: true, member: { id, ...member } }]);
     const isLearner = kind === 'addLearner' ? true : undefined;
     expect(outcomes[0]?.ok === true && outcomes[0].member.isLearner).toBe(isLearner);
   });
 
   it('queues changes until the core accepts them, and ignores duplicates', async () => {
-    const setup = new Setup();
-    const answers: MemberRefusal[] = [];
-    const answer = (of: MemberRefusal): void => void answers.push(of);
-    setup.core.refuses = 'change-pending';
-    setup.changes.take(request(1), answer);
-    setup.changes.take(request(1), answer);
-    setup.changes.take(request(2, 'e5'), answer);
-    setup.changes.take({ ...request(1, 'f6'), session: 10 }, answer);
-    const early = await setup.turn();
-    setup.core.refuses = undefined;
+    const fixture = new Fixture();
+    const rejections: MemberRefusal[] = [];
+    const reject = (rejection: MemberRefusal): void => void rejections.push(rejection);
+    fixture.core.refuses = 'change-pending';
+    fixture.changes.take(addRequest(1), reject);
+    fixture.changes.take(addRequest(1), reject);
+    fixture.changes.take(addRequest(2, 'e5'), reject);
+    fixture.changes.take({ ...addRequest(1, 'f6'), session: 10 }, reject);
+    const whilePending = await fixture.turn();
+    fixture.core.refuses = undefined;
 
-    expect(early).toEqual([]);
-    expect(await setup.turn()).toEqual(['update d4', 'update e5', 'update f6']);
-    expect(await setup.turn()).toEqual([]);
-    expect(answers).toEqual([]);
+    expect(whilePending).toEqual([]);
+    expect(await fixture.turn()).toEqual(['update d4', 'update e5', 'update f6']);
+    expect(await fixture.turn()).toEqual([]);
+    expect(rejections).toEqual([]);
   });
 
   it('queues at most 64 changes, and schedules an iteration when a change is applied', () => {
-    const setup = new Setup();
-    const answers: MemberRefusal[] = [];
-    for (let i = 1; i <= 65; i += 1) setup.changes.take(request(i), (of) => answers.push(of));
-    const before = setup.turnsAsked;
-    setup.apply('add', 'd4');
+    const fixture = new Fixture();
+    const rejections: MemberRefusal[] = [];
+    for (let i = 1; i <= 65; i += 1)
+      fixture.changes.take(addRequest(i), (rejection) => rejections.push(rejection));
+    const before = fixture.turnsAsked;
+    fixture.apply('add', 'd4');
 
-    expect(answers).toEqual([{ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' }]);
-    expect([before, setup.turnsAsked]).toEqual([64, 65]);
+    expect(rejections).toEqual([{ kind: 'failed', failure: 'E_RAFT_TOO_MANY_REQUESTS' }]);
+    expect([before, fixture.turnsAsked]).toEqual([64, 65]);
   });
 
   it.each(['flush', 'resend'] as const)(
     'drops queued changes on %s after losing leadership',
-    async (how) => {
-      const setup = new Setup();
-      setup.core.refuses = 'change-pending';
-      setup.changes.take(request(1), () => undefined);
-      await setup.turn();
-      setup.core.refuses = undefined;
-      if (how === 'flush') setup.follow('b2');
-      setup.changes[how]();
-      setup.core.role = 'leader';
+    async (method) => {
+      const fixture = new Fixture();
+      fixture.core.refuses = 'change-pending';
+      fixture.changes.take(addRequest(1), () => undefined);
+      await fixture.turn();
+      fixture.core.refuses = undefined;
+      if (method === 'flush') fixture.follow('b2');
+      fixture.changes[method]();
+      fixture.core.role = 'leader';
 
-      expect(await setup.turn()).toEqual([]);
+      expect(await fixture.turn()).toEqual([]);
     },
   );
 
   it('rejects changes that the membership, the feature gate or the core does not allow', async () => {
-    const setup = new Setup();
-    const known = setup.ask('add', 'b2');
-    setup.tooEarly = 'not yet';
-    const early = setup.ask('addLearner', 'd4');
-    await setup.turn();
-    setup.core.refuses = 'last-voter';
-    const last = setup.ask('remove', 'b2');
-    await setup.turn();
+    const fixture = new Fixture();
+    const duplicate = fixture.ask('add', 'b2');
+    fixture.tooEarly = 'not yet';
+    const unsupported = fixture.ask('addLearner', 'd4');
+    await fixture.turn();
+    fixture.core.refuses = 'last-voter';
+    const lastVoterRemoval = fixture.ask('remove', 'b2');
+    await fixture.turn();
 
-    expect(known).toEqual(refusal(exists));
+    expect(duplicate).toEqual(rejectedOutcomes(idExists));
     const message = 'not yet';
-    expect(early).toEqual(refusal({ kind: 'failed', failure: 'E_V3_MEMBERS', message }));
+    expect(unsupported).toEqual(
+      rejectedOutcomes({ kind: 'failed', failure: 'E_V3_MEMBERS', message }),
+    );
     const reason = 'the last member that has started cannot be removed';
-    expect(last).toEqual(refusal({ kind: 'unsafe', reason }));
+    expect(lastVoterRemoval).toEqual(rejectedOutcomes({ kind: 'unsafe', reason }));
   });
 
   it.each([1, 2])('accepts a second learner only within learnersMax=%i', async (learnersMax) => {
-    const setup = new Setup({ learner: true, learnersMax });
-    setup.ask('addLearner', 'd4');
+    const fixture = new Fixture({ learner: true, learnersMax });
+    fixture.ask('addLearner', 'd4');
 
-    expect(await setup.turn()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
+    expect(await fixture.turn()).toEqual(learnersMax === 1 ? [] : ['addLearner d4']);
   });
 
   it('makes an announced member a voter once it connects', async () => {
-    const setup = new Setup({ learner: true });
-    setup.connected.add('b2').add('l3');
-    setup.apply('update', 'd4');
-    const before = await setup.turn();
-    setup.connected.add('d4');
-    setup.core.refuses = 'change-pending';
-    before.push(...(await setup.turn()));
-    before.push(...setup.log.lines.map(({ message }) => message));
-    setup.core.refuses = undefined;
-    const after = await setup.turn();
-    setup.core.voters.add('d4');
+    const fixture = new Fixture({ learner: true });
+    fixture.connected.add('b2').add('l3');
+    fixture.apply('update', 'd4');
+    const before = await fixture.turn();
+    fixture.connected.add('d4');
+    fixture.core.refuses = 'change-pending';
+    before.push(...(await fixture.turn()));
+    before.push(...fixture.log.lines.map(({ message }) => message));
+    fixture.core.refuses = undefined;
+    const after = await fixture.turn();
+    fixture.core.voters.add('d4');
 
-    expect([before, after, await setup.turn()]).toEqual([[], ['add d4'], []]);
-    expect(setup.log.lines.map(({ message }) => message)).toEqual([
+    expect([before, after, await fixture.turn()]).toEqual([[], ['add d4'], []]);
+    expect(fixture.log.lines.map(({ message }) => message)).toEqual([
       'a new member is connected and now counts toward the quorum',
     ]);
   });
@@ -252,216 +262,231 @@ describe('MemberChanges on the leader', () => {
   it.each([true, false])(
     'checks for enough started members only in strict mode (strict: %s)',
     async (strict) => {
-      const setup = new Setup({ strict });
-      setup.apply('add', 'c3');
-      const answers: string[] = [];
-      setup.changes.take(request(1), ({ kind }) => answers.push(kind));
+      const fixture = new Fixture({ strict });
+      fixture.apply('add', 'c3');
+      const rejections: string[] = [];
+      fixture.changes.take(addRequest(1), ({ kind }) => rejections.push(kind));
 
-      expect(await setup.turn()).toEqual(strict ? [] : ['update d4']);
-      expect(answers).toEqual(strict ? ['unsafe'] : []);
+      expect(await fixture.turn()).toEqual(strict ? [] : ['update d4']);
+      expect(rejections).toEqual(strict ? ['unsafe'] : []);
     },
   );
 
   it('does not promote a lagging learner', async () => {
-    const setup = new Setup({ learner: true });
-    setup.match = 8;
-    const outcomes = setup.ask('promote', 'l3');
+    const fixture = new Fixture({ learner: true });
+    fixture.match = 8;
+    const outcomes = fixture.ask('promote', 'l3');
 
-    expect(await setup.turn()).toEqual([]);
-    expect(outcomes).toEqual(refusal({ kind: 'learner', problem: 'not-ready' }));
+    expect(await fixture.turn()).toEqual([]);
+    expect(outcomes).toEqual(rejectedOutcomes({ kind: 'learner', problem: 'not-ready' }));
   });
 });
 
 describe('MemberChanges on a follower', () => {
   it('sends a change once the leader is reachable, and again only after resend()', async () => {
-    const setup = new Setup();
-    setup.follow(undefined);
-    setup.ask('add', 'd4');
-    await setup.turn();
-    setup.follow('b2');
-    setup.reachable = false;
-    await setup.turn();
-    setup.reachable = true;
-    await setup.turn();
-    await setup.turn();
-    const first = setup.sent.splice(0);
-    setup.changes.resend();
-    await setup.turn();
+    const fixture = new Fixture();
+    fixture.follow(undefined);
+    fixture.ask('add', 'd4');
+    await fixture.turn();
+    fixture.follow('b2');
+    fixture.reachable = false;
+    await fixture.turn();
+    fixture.reachable = true;
+    await fixture.turn();
+    await fixture.turn();
+    const firstSends = fixture.sent.splice(0);
+    fixture.changes.resend();
+    await fixture.turn();
 
-    expect(first).toEqual(['b2: add d4', 'b2: add d4']);
-    expect(setup.sent).toEqual(['b2: add d4']);
+    expect(firstSends).toEqual(['b2: add d4', 'b2: add d4']);
+    expect(fixture.sent).toEqual(['b2: add d4']);
   });
 
   it('rejects learner changes if the leader does not support them', async () => {
-    const setup = new Setup({ learner: true });
-    setup.follow('b2');
-    setup.leaderKnowsLearners = false;
-    const outcomes = [setup.ask('addLearner', 'd4'), setup.ask('promote', 'l3')];
-    setup.ask('add', 'd4');
-    await setup.turn();
+    const fixture = new Fixture({ learner: true });
+    fixture.follow('b2');
+    fixture.leaderKnowsLearners = false;
+    const outcomes = [fixture.ask('addLearner', 'd4'), fixture.ask('promote', 'l3')];
+    fixture.ask('add', 'd4');
+    await fixture.turn();
 
-    const early = { kind: 'failed', failure: 'E_V3_MEMBERS', message: 'b2 is below 3' } as const;
-    expect(outcomes).toEqual([refusal(early), refusal(early)]);
-    expect(setup.sent).toEqual(['b2: add d4']);
+    const unsupported = {
+      kind: 'failed',
+      failure: 'E_V3_MEMBERS',
+      message: 'b2 is below 3',
+    } as const;
+    expect(outcomes).toEqual([rejectedOutcomes(unsupported), rejectedOutcomes(unsupported)]);
+    expect(fixture.sent).toEqual(['b2: add d4']);
   });
 
   it('does not resend changes that have finished', async () => {
-    const setup = new Setup();
-    setup.follow('b2');
-    for (const id of ['d4', 'e5', 'f6', 'g7']) setup.ask('add', id);
-    await setup.turn();
-    setup.apply('update', 'd4', 1);
-    setup.changes.refused(3, exists);
-    setup.changes.refused(99, exists);
-    setup.sent.length = 0;
-    setup.changes.resend();
-    await setup.turn();
+    const fixture = new Fixture();
+    fixture.follow('b2');
+    for (const id of ['d4', 'e5', 'f6', 'g7']) fixture.ask('add', id);
+    await fixture.turn();
+    fixture.apply('update', 'd4', 1);
+    fixture.changes.refused(3, idExists);
+    fixture.changes.refused(99, idExists);
+    fixture.sent.length = 0;
+    fixture.changes.resend();
+    await fixture.turn();
 
-    expect(setup.sent).toEqual(['b2: add e5', 'b2: add g7']);
+    expect(fixture.sent).toEqual(['b2: add e5', 'b2: add g7']);
   });
 
   it('rejects a change to a removed member locally', async () => {
-    const setup = new Setup();
-    setup.apply('remove', 'b2');
-    const outcomes = setup.ask('update', 'b2');
+    const fixture = new Fixture();
+    fixture.apply('remove', 'b2');
+    const outcomes = fixture.ask('update', 'b2');
     await turns(1);
 
-    expect(outcomes).toEqual(refusal({ kind: 'removed' }));
-    expect(setup.turnsAsked).toBe(0);
+    expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
+    expect(fixture.turnsAsked).toBe(0);
   });
 
   it('rejects a change in strict mode if too few members are connected or started', async () => {
-    const setup = new Setup({ strict: true });
-    const add = setup.ask('add', 'd4');
-    setup.apply('add', 'c3');
-    const another = setup.ask('add', 'd4');
+    const fixture = new Fixture({ strict: true });
+    const whileDisconnected = fixture.ask('add', 'd4');
+    fixture.apply('add', 'c3');
+    const afterUnstartedMember = fixture.ask('add', 'd4');
     await turns(1);
 
-    expect(add).toMatchObject([{ ok: false, refusal: { kind: 'unhealthy' } }]);
-    expect(another).toMatchObject([{ ok: false, refusal: { kind: 'unsafe' } }]);
-    Object.assign(setup.held, { b2: 9_000, c3: 9_000 });
-    setup.ask('add', 'd4');
-    expect(setup.turnsAsked, 'the leader may know that they have started').toBe(1);
+    expect(whileDisconnected).toMatchObject([{ ok: false, refusal: { kind: 'unhealthy' } }]);
+    expect(afterUnstartedMember).toMatchObject([{ ok: false, refusal: { kind: 'unsafe' } }]);
+    Object.assign(fixture.held, { b2: 9_000, c3: 9_000 });
+    fixture.ask('add', 'd4');
+    expect(fixture.turnsAsked, 'the leader may know that they have started').toBe(1);
   });
 });
 
 describe('a rejection from the leader', () => {
-  async function refused(
+  async function submitAndReject(
     [kind, id]: readonly [ChangeKind, string],
-    of: MemberRefusal,
+    rejection: MemberRefusal,
     isResent = false,
   ) {
-    const setup = new Setup({ learner: true });
-    setup.follow('b2');
-    const outcomes = setup.ask(kind, id);
-    await setup.turn();
-    if (isResent) setup.changes.resend();
-    await setup.turn();
-    setup.changes.refused(1, of);
+    const fixture = new Fixture({ learner: true });
+    fixture.follow('b2');
+    const outcomes = fixture.ask(kind, id);
+    await fixture.turn();
+    if (isResent) fixture.changes.resend();
+    await fixture.turn();
+    fixture.changes.refused(1, rejection);
     await turns(1);
-    return { setup, outcomes, early: [...outcomes] };
+    return { setup: fixture, outcomes, early: [...outcomes] };
   }
 
   it.each<readonly [ChangeKind, string, MemberRefusal, boolean]>([
     ['add', 'd4', { kind: 'unsafe', reason: 'x' }, true],
-    ['add', 'd4', exists, false],
-    ['add', 'b2', exists, true],
+    ['add', 'd4', idExists, false],
+    ['add', 'b2', idExists, true],
     ['update', 'd4', { kind: 'peer-url-exists' }, true],
     ['promote', 'b2', { kind: 'learner', problem: 'votes-already' }, false],
     ['promote', 'l3', { kind: 'learner', problem: 'not-ready' }, false],
-  ])('is delivered immediately for %s of %s: %o (resent: %s)', async (kind, id, of, isResent) => {
-    const { outcomes } = await refused([kind, id], of, isResent);
+  ])(
+    'is delivered immediately for %s of %s: %o (resent: %s)',
+    async (kind, id, rejection, isResent) => {
+      const { outcomes } = await submitAndReject([kind, id], rejection, isResent);
 
-    expect(outcomes).toEqual(refusal(of));
-  });
+      expect(outcomes).toEqual(rejectedOutcomes(rejection));
+    },
+  );
 
   it.each<readonly [ChangeKind, string, MemberRefusal, MembershipChange['kind']]>([
     ['update', 'b2', { kind: 'removed' }, 'remove'],
     ['promote', 'l3', { kind: 'learner', problem: 'votes-already' }, 'add'],
-    ['add', 'd4', exists, 'update'],
+    ['add', 'd4', idExists, 'update'],
     ['addLearner', 'd4', { kind: 'peer-url-exists' }, 'addLearner'],
   ])(
     'is deferred for %s of %s (%o) until its cause is applied locally',
-    async (kind, id, of, why) => {
-      const { setup, outcomes, early } = await refused([kind, id], of, true);
-      setup.apply('update', 'a1');
+    async (kind, id, rejection, changeKind) => {
+      const {
+        setup: fixture,
+        outcomes,
+        early: immediateOutcomes,
+      } = await submitAndReject([kind, id], rejection, true);
+      fixture.apply('update', 'a1');
       await turns(1);
-      early.push(...outcomes);
-      setup.apply(why, id);
+      immediateOutcomes.push(...outcomes);
+      fixture.apply(changeKind, id);
       await turns(1);
 
-      expect(early).toEqual([]);
-      expect(outcomes).toEqual(refusal(of));
+      expect(immediateOutcomes).toEqual([]);
+      expect(outcomes).toEqual(rejectedOutcomes(rejection));
     },
   );
 
   it('is also released by a snapshot that contains its cause', async () => {
-    const { setup, outcomes } = await refused(['update', 'b2'], { kind: 'removed' });
-    const { members } = setup.applier;
+    const { setup: fixture, outcomes } = await submitAndReject(['update', 'b2'], {
+      kind: 'removed',
+    });
+    const { members } = fixture.applier;
     members.applyChange({
       kind: 'remove',
       node: 'b2',
       context: encodeChangeContext({ peerUrls: [], session: 0, sequence: 0 }),
     });
-    setup.changes.restored();
+    fixture.changes.restored();
     await turns(1);
 
-    expect(outcomes).toEqual(refusal({ kind: 'removed' }));
+    expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
   });
 
   it('is ignored for a resent change whose first copy is applied', async () => {
-    const { setup, outcomes } = await refused(['add', 'd4'], exists, true);
-    setup.apply('update', 'd4', 1);
+    const { setup: fixture, outcomes } = await submitAndReject(['add', 'd4'], idExists, true);
+    fixture.apply('update', 'd4', 1);
     await turns(1);
 
     expect(outcomes).toMatchObject([{ ok: true, member: { id: 'd4' } }]);
   });
 
   it('is delivered on timeout if it is still deferred', async () => {
-    const { setup, outcomes } = await refused(['update', 'b2'], { kind: 'removed' });
-    await setup.clock.advance(7_000);
-    setup.changes.expire();
+    const { setup: fixture, outcomes } = await submitAndReject(['update', 'b2'], {
+      kind: 'removed',
+    });
+    await fixture.clock.advance(7_000);
+    fixture.changes.expire();
     await turns(1);
 
-    expect(outcomes).toEqual(refusal({ kind: 'removed' }));
+    expect(outcomes).toEqual(rejectedOutcomes({ kind: 'removed' }));
   });
 });
 
 describe('a pending change', () => {
   it('times out exactly at its deadline', async () => {
-    const setup = new Setup();
-    setup.follow('b2');
-    await setup.clock.advance(1_000);
-    const outcomes = setup.ask('add', 'd4');
-    await setup.clock.advance(6_999);
-    setup.changes.expire();
+    const fixture = new Fixture();
+    fixture.follow('b2');
+    await fixture.clock.advance(1_000);
+    const outcomes = fixture.ask('add', 'd4');
+    await fixture.clock.advance(6_999);
+    fixture.changes.expire();
     await turns(1);
-    const early = [...outcomes];
-    await setup.clock.advance(1);
-    setup.changes.expire();
-    await setup.turn();
+    const beforeTimeout = [...outcomes];
+    await fixture.clock.advance(1);
+    fixture.changes.expire();
+    await fixture.turn();
 
-    expect(early).toEqual([]);
-    expect(outcomes).toEqual(refusal(timeOut));
-    expect(setup.sent, 'the change is no longer sent').toEqual([]);
+    expect(beforeTimeout).toEqual([]);
+    expect(outcomes).toEqual(rejectedOutcomes(timedOut));
+    expect(fixture.sent, 'the change is no longer sent').toEqual([]);
   });
 
   it('fails when the member stops', async () => {
-    const setup = new Setup();
-    const outcomes = [setup.ask('add', 'd4'), setup.ask('remove', 'b2')];
-    setup.changes.failAll('E_RAFT_STOPPED');
+    const fixture = new Fixture();
+    const outcomes = [fixture.ask('add', 'd4'), fixture.ask('remove', 'b2')];
+    fixture.changes.failAll('E_RAFT_STOPPED');
     await turns(1);
 
-    const stopped = refusal({ kind: 'failed', failure: 'E_RAFT_STOPPED' });
+    const stopped = rejectedOutcomes({ kind: 'failed', failure: 'E_RAFT_STOPPED' });
     expect(outcomes).toEqual([stopped, stopped]);
   });
 
   it('is not completed by a change from another session with the same sequence number', async () => {
-    const setup = new Setup();
-    setup.follow('b2');
-    const outcomes = setup.ask('add', 'd4');
+    const fixture = new Fixture();
+    fixture.follow('b2');
+    const outcomes = fixture.ask('add', 'd4');
     const context = encodeChangeContext({ peerUrls: [url('e5')], session: 4, sequence: 1 });
-    setup.changes.applied({ kind: 'update', node: 'e5', context });
+    fixture.changes.applied({ kind: 'update', node: 'e5', context });
     await turns(1);
 
     expect(outcomes).toEqual([]);

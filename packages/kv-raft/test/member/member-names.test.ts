@@ -11,11 +11,11 @@ describe('withMemberNames', () => {
       [7, 'no member'],
     ]);
     const log = new RecordingLog();
-    const ofPeer = withMemberNames(log, (id) => names.get(id)).child({ peer: 'a1' });
+    const peerLogger = withMemberNames(log, (id) => names.get(id)).child({ peer: 'a1' });
 
-    ofPeer.info('peer is gone', { reason: 'lost', term: 7 });
+    peerLogger.info('peer is gone', { reason: 'lost', term: 7 });
     names.set('a1', 'n1');
-    ofPeer.warn('peer is gone', { reason: 'lost' });
+    peerLogger.warn('peer is gone', { reason: 'lost' });
 
     expect(log.lines).toStrictEqual([
       {

@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { cluster } from '../support/test-cluster.js';
 
 it('moveLeader succeeds on the leader and fails on a follower', async () => {
-  const three = cluster();
-  const leader = await three.leader();
-  const [target, other] = await three.followers();
+  const cluster = cluster();
+  const leader = await cluster.leader();
+  const [target, other] = await cluster.followers();
 
-  const byFollower = await three.outcome(other.server.backend.moveLeader(target.id));
-  const byLeader = await three.outcome(leader.server.backend.moveLeader(target.id));
+  const byFollower = await cluster.outcome(other.server.backend.moveLeader(target.id));
+  const byLeader = await cluster.outcome(leader.server.backend.moveLeader(target.id));
 
   expect([byFollower, byLeader]).toEqual([false, true]);
-  expect((await three.leader()).id).toBe(target.id);
+  expect((await cluster.leader()).id).toBe(target.id);
 });

@@ -7,26 +7,30 @@ import { MemberMetrics } from '../../src/member/member-metrics.js';
 import { encodeRequest, readRequestId } from '../../src/disk/request-codec.js';
 import { set, turns } from '../support/test-cluster.js';
 
-const late = () => 'E_RAFT_TIMEOUT' as const;
+const classifyAsTimeout = () => 'E_RAFT_TIMEOUT' as const;
 
-function make({ pendingBytesMax = 1e6, resendMs = 2_000, asEtcd = false } = {}): {
+function createProposals({
+  pendingBytesMax = 1e6,
+  resendMs = 2_000,
+  asEtcd: emulatesEtcd = false,
+} = {}): {
   clock: ManualClock;
   proposals: Proposals;
 } {
   const clock = new ManualClock();
-  const limits = { timeoutMs: 7_000, resendMs, asEtcd, pendingBytesMax };
+  const limits = { timeoutMs: 7_000, resendMs, asEtcd: emulatesEtcd, pendingBytesMax };
   return { clock, proposals: new Proposals({ session: 5, clock, limits }) };
 }
 
 /** Returns the outcome, or 'pending' if there is none yet. */
-async function outcomeOf(asked: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'open'> {
+async function peek(pending: Promise<ProposalOutcome>): Promise<ProposalOutcome | 'open'> {
   let outcome: ProposalOutcome | 'open' = 'open';
-  void asked.then((value) => (outcome = value));
+  void pending.then((value) => (outcome = value));
   await turns(2);
   return outcome;
 }
 
-function taken(proposals: Proposals): { sequence: number; low: number }[] {
+function takeQueuedIds(proposals: Proposals): { sequence: number; low: number }[] {
   return proposals.takeQueued().map((data) => {
     const { sequence, low } = readRequestId(data);
     return { sequence, low };
@@ -35,12 +39,12 @@ function taken(proposals: Proposals): { sequence: number; low: number }[] {
 
 describe('Proposals', () => {
   it('tags each proposal with the lowest pending sequence number', () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     for (const key of ['a', 'b', 'c']) void proposals.add(set(key));
     proposals.settle(1, undefined);
     void proposals.add(set('d'));
 
-    expect(taken(proposals)).toEqual([
+    expect(takeQueuedIds(proposals)).toEqual([
       { sequence: 2, low: 1 },
       { sequence: 3, low: 1 },
       { sequence: 4, low: 2 },
@@ -48,13 +52,13 @@ describe('Proposals', () => {
   });
 
   it('allocates sequence numbers for requests that are not commands', () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     void proposals.add(set('a'));
-    const taking = proposals.takeSequence();
+    const allocated = proposals.takeSequence();
     void proposals.add(set('b'));
     const requests = proposals.takeQueued();
 
-    expect(taking).toBe(2);
+    expect(allocated).toBe(2);
     expect(requests.map(readRequestId)).toEqual([
       { session: 5, sequence: 1, low: 1 },
       { session: 5, sequence: 3, low: 1 },
@@ -68,97 +72,97 @@ describe('Proposals', () => {
   });
 
   it('hands out each proposal once, and all of them again after requeueAll()', () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     void proposals.add(set('a'));
     void proposals.add(set('b'));
 
-    const first = taken(proposals);
-    const nothing = taken(proposals);
+    const first = takeQueuedIds(proposals);
+    const second = takeQueuedIds(proposals);
     proposals.requeueAll();
-    const again = taken(proposals);
+    const requeued = takeQueuedIds(proposals);
 
     expect(first.map(({ sequence }) => sequence)).toEqual([1, 2]);
-    expect(nothing).toEqual([]);
-    expect(again).toEqual(first);
+    expect(second).toEqual([]);
+    expect(requeued).toEqual(first);
   });
 
   it('requeues proposals after resendMs without a response', async () => {
-    const { clock, proposals } = make();
+    const { clock, proposals } = createProposals();
     await clock.advance(5_000);
     void proposals.add(set('a'));
     void proposals.add(set('b'));
-    taken(proposals);
+    takeQueuedIds(proposals);
 
     await clock.advance(1_999);
-    proposals.expire(late);
-    const early = proposals.hasQueued;
+    proposals.expire(classifyAsTimeout);
+    const queuedBeforeDeadline = proposals.hasQueued;
     await clock.advance(1);
-    proposals.expire(late);
+    proposals.expire(classifyAsTimeout);
 
-    expect(early).toBe(false);
-    expect(taken(proposals).map(({ sequence }) => sequence)).toEqual([1, 2]);
+    expect(queuedBeforeDeadline).toBe(false);
+    expect(takeQueuedIds(proposals).map(({ sequence }) => sequence)).toEqual([1, 2]);
   });
 
   it('ignores events for a proposal that has finished', async () => {
-    const { proposals } = make();
-    const asked = proposals.add(set('a'));
+    const { proposals } = createProposals();
+    const pending = proposals.add(set('a'));
     proposals.settle(1, 7);
 
     proposals.requeue(1);
     proposals.settle(1, undefined);
 
-    expect(await outcomeOf(asked)).toEqual({ ok: true, answer: 7 });
-    expect([proposals.size, taken(proposals)]).toEqual([0, []]);
+    expect(await peek(pending)).toEqual({ ok: true, answer: 7 });
+    expect([proposals.size, takeQueuedIds(proposals)]).toEqual([0, []]);
   });
 
   it('times out a proposal with the failure that the callback chooses', async () => {
-    const { clock, proposals } = make();
-    const asked = proposals.add(set('a'));
-    taken(proposals);
+    const { clock, proposals } = createProposals();
+    const pending = proposals.add(set('a'));
+    takeQueuedIds(proposals);
 
     await clock.advance(6_999);
-    proposals.expire(late);
-    expect(await outcomeOf(asked)).toBe('open');
+    proposals.expire(classifyAsTimeout);
+    expect(await peek(pending)).toBe('open');
     await clock.advance(1);
-    const told: Unanswered[] = [];
+    const timedOut: Unanswered[] = [];
     proposals.expire((proposal) => {
-      told.push(proposal);
+      timedOut.push(proposal);
       return 'E_RAFT_TIMEOUT_LEADER_FAILED';
     });
 
-    expect(await outcomeOf(asked)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT_LEADER_FAILED' });
-    expect(told).toMatchObject([{ startedAt: 0, sentAt: 0 }]);
+    expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT_LEADER_FAILED' });
+    expect(timedOut).toMatchObject([{ startedAt: 0, sentAt: 0 }]);
   });
 
   it('never sends dropped proposals, but still completes one that was sent earlier', async () => {
-    const { clock, proposals } = make({ resendMs: Infinity });
+    const { clock, proposals } = createProposals({ resendMs: Infinity });
     const sent = proposals.add(set('sent'));
-    taken(proposals);
+    takeQueuedIds(proposals);
     const waiting = proposals.add(set('waiting'));
 
     proposals.loseQueued();
     await clock.advance(6_999);
-    proposals.expire(late);
-    expect(taken(proposals)).toEqual([]);
+    proposals.expire(classifyAsTimeout);
+    expect(takeQueuedIds(proposals)).toEqual([]);
     proposals.settle(1, 'applied');
     await clock.advance(1);
-    proposals.expire(late);
+    proposals.expire(classifyAsTimeout);
 
-    expect(await outcomeOf(sent)).toEqual({ ok: true, answer: 'applied' });
-    expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT' });
+    expect(await peek(sent)).toEqual({ ok: true, answer: 'applied' });
+    expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_TIMEOUT' });
   });
 
   it('times out proposals that were never sent, and empties the queue', async () => {
-    const { clock, proposals } = make();
-    const asked = Array.from({ length: 100 }, () => proposals.add(set('a')));
+    const { clock, proposals } = createProposals();
+    const pending = Array.from({ length: 100 }, () => proposals.add(set('a')));
 
     await clock.advance(6_999);
-    proposals.expire(late);
+    proposals.expire(classifyAsTimeout);
     expect(proposals.size).toBe(100);
     await clock.advance(1);
-    proposals.expire(late);
+    proposals.expire(classifyAsTimeout);
 
-    expect(await outcomeOf(asked[0] ?? Promise.reject(new Error()))).toEqual({
+    expect(await peek(pending[0] ?? Promise.reject(new Error()))).toEqual({
       ok: false,
       failure: 'E_RAFT_TIMEOUT',
     });
@@ -167,34 +171,34 @@ describe('Proposals', () => {
   });
 
   it('rejects proposals above the byte limit until others finish', async () => {
-    const { proposals } = make({ pendingBytesMax: 1_000 });
+    const { proposals } = createProposals({ pendingBytesMax: 1_000 });
     const first = proposals.add(set('a', 'x'.repeat(2_000)));
 
-    const refused = await outcomeOf(proposals.add(set('b')));
+    const rejected = await peek(proposals.add(set('b')));
     proposals.settle(1, undefined);
-    const taken = await outcomeOf(proposals.add(set('c')));
+    const accepted = await peek(proposals.add(set('c')));
 
     expect(await first).toEqual({ ok: true, answer: undefined });
-    expect(refused).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(taken).toBe('open');
+    expect(rejected).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+    expect(accepted).toBe('open');
   });
 
   it.each([
     ['rejects a proposal one byte above the limit', 1],
     ['accepts a proposal exactly at the limit', 0],
-  ])('%s', async (_what, less) => {
+  ])('%s', async (_label, excessBytes) => {
     const large = set('b', 'x'.repeat(100));
     const bytes = encodeRequest({ session: 5, sequence: 2, low: 1 }, large).length;
-    const { clock, proposals } = make({ pendingBytesMax: bytes - less });
+    const { clock, proposals } = createProposals({ pendingBytesMax: bytes - excessBytes });
     void proposals.add(set('a'));
     void proposals.add(large);
     await clock.advance(5_000);
-    taken(proposals);
+    takeQueuedIds(proposals);
     proposals.settle(1, undefined);
 
-    const next = await outcomeOf(proposals.add(set('c')));
+    const next = await peek(proposals.add(set('c')));
 
-    expect(next === 'open').toBe(less === 0);
+    expect(next === 'open').toBe(excessBytes === 0);
   });
 
   it('records the duration of successes and the number of failures', async () => {
@@ -216,49 +220,49 @@ describe('Proposals', () => {
   });
 
   it('rejects a proposal on overload only if no earlier copy can still be applied', async () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     const fresh = proposals.add(set('a'));
-    taken(proposals);
+    takeQueuedIds(proposals);
     proposals.overloaded(1);
-    const copied = proposals.add(set('b'));
-    taken(proposals);
+    const resent = proposals.add(set('b'));
+    takeQueuedIds(proposals);
     proposals.requeueAll();
-    taken(proposals);
+    takeQueuedIds(proposals);
     proposals.overloaded(2);
 
-    expect(await outcomeOf(fresh)).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(await outcomeOf(copied)).toBe('open');
+    expect(await peek(fresh)).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
+    expect(await peek(resent)).toBe('open');
   });
 
   it('fails proposals with E_RAFT_REMOVED on removal, unless a snapshot may include them', async () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     const sent = proposals.add(set('sent'));
-    taken(proposals);
+    takeQueuedIds(proposals);
     const waiting = proposals.add(set('waiting'));
 
     proposals.restored();
     proposals.removed();
     const later = proposals.add(set('later'));
 
-    expect(await outcomeOf(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
-    expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
-    expect(await outcomeOf(later)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
+    expect(await peek(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+    expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
+    expect(await peek(later)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
   it('reports an unknown outcome for sent proposals on removal in etcd mode', async () => {
-    const { proposals } = make({ asEtcd: true });
+    const { proposals } = createProposals({ asEtcd: true });
     const sent = proposals.add(set('sent'));
-    taken(proposals);
+    takeQueuedIds(proposals);
     const waiting = proposals.add(set('waiting'));
 
     proposals.removed();
 
-    expect(await outcomeOf(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
-    expect(await outcomeOf(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
+    expect(await peek(sent)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+    expect(await peek(waiting)).toEqual({ ok: false, failure: 'E_RAFT_REMOVED' });
   });
 
   it('continues the sequence numbers in a new session, and owns both sessions', () => {
-    const { proposals } = make();
+    const { proposals } = createProposals();
     void proposals.add(set('lost'));
     proposals.beginSession();
     void proposals.add(set('next'));
@@ -278,29 +282,32 @@ describe('Proposals', () => {
   it.each([
     [true, { ok: false, failure: 'E_RAFT_TIMEOUT' }],
     [false, { ok: true, answer: undefined }],
-  ])('times out a late result only in etcd mode (emulatesEtcd: %s)', async (asEtcd, outcome) => {
-    const { clock, proposals } = make({ asEtcd, resendMs: Infinity });
-    const inTime = proposals.add(set('a'));
-    await clock.advance(1);
-    const tooLate = proposals.add(set('b'));
-    taken(proposals);
-    await clock.advance(6_998);
-    proposals.settle(1, undefined);
-    await clock.advance(2);
+  ])(
+    'times out a late result only in etcd mode (emulatesEtcd: %s)',
+    async (emulatesEtcd, outcome) => {
+      const { clock, proposals } = createProposals({ asEtcd: emulatesEtcd, resendMs: Infinity });
+      const inTime = proposals.add(set('a'));
+      await clock.advance(1);
+      const tooLate = proposals.add(set('b'));
+      takeQueuedIds(proposals);
+      await clock.advance(6_998);
+      proposals.settle(1, undefined);
+      await clock.advance(2);
 
-    proposals.settle(2, undefined);
-    proposals.expire(late);
+      proposals.settle(2, undefined);
+      proposals.expire(classifyAsTimeout);
 
-    expect(await outcomeOf(inTime)).toEqual({ ok: true, answer: undefined });
-    expect(await outcomeOf(tooLate)).toEqual(outcome);
-  });
+      expect(await peek(inTime)).toEqual({ ok: true, answer: undefined });
+      expect(await peek(tooLate)).toEqual(outcome);
+    },
+  );
 
   it('fails all proposals on shutdown', async () => {
-    const { proposals } = make();
-    const asked = proposals.add(set('a'));
+    const { proposals } = createProposals();
+    const pending = proposals.add(set('a'));
 
     proposals.failAll('E_RAFT_STOPPED');
 
-    expect(await outcomeOf(asked)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
+    expect(await peek(pending)).toEqual({ ok: false, failure: 'E_RAFT_STOPPED' });
   });
 });

@@ -5,51 +5,51 @@ import { TestCluster, namesPublished, turns } from '../support/test-cluster.js';
 
 it('handles pending input before overdue ticks after a stall', async () => {
   let stalled = false;
-  const waiting: (() => void)[] = [];
+  const deferred: (() => void)[] = [];
   const defer = (run: () => void): void => {
-    if (stalled) waiting.push(run);
+    if (stalled) deferred.push(run);
     else setImmediate(run);
   };
-  const three = new TestCluster(['a1', 'b2', 'c3'], { defer });
-  onTestFinished(() => three.close());
-  const leader = await three.leader();
+  const cluster = new TestCluster(['a1', 'b2', 'c3'], { defer });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
 
   // Simulate a continuous stream of input, during which no deferred callback runs.
   stalled = true;
-  three.network.drops = () => true;
-  await three.clock.advance(5_000);
+  cluster.network.drops = () => true;
+  await cluster.clock.advance(5_000);
 
-  const views = [...three.members.values()].map(({ server }) => server.backend.raft.leaderId);
-  expect(views).toEqual([leader.id, leader.id, leader.id]);
-  expect(waiting.length).toBeGreaterThan(0);
+  const leaderIds = [...cluster.members.values()].map(({ server }) => server.backend.raft.leaderId);
+  expect(leaderIds).toEqual([leader.id, leader.id, leader.id]);
+  expect(deferred.length).toBeGreaterThan(0);
 });
 
 it('applies a long backlog of entries in steps, yielding in between', async () => {
-  const jumps: number[] = [];
-  const late = { applied: () => 0 };
+  const appliedPerCallback: number[] = [];
+  const probe = { applied: () => 0 };
   const defer = (run: () => void): void => {
     setImmediate(() => {
-      const before = late.applied();
+      const before = probe.applied();
       run();
-      jumps.push(late.applied() - before);
+      appliedPerCallback.push(probe.applied() - before);
     });
   };
-  const three = new TestCluster(['a1', 'b2', 'c3'], { defer });
-  onTestFinished(() => three.close());
-  const leader = await three.leader();
-  const [away] = await three.followers();
-  const storage = await three.kill(away.id);
+  const cluster = new TestCluster(['a1', 'b2', 'c3'], { defer });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
+  const [laggingMember] = await cluster.followers();
+  const storage = await cluster.kill(laggingMember.id);
   const writes = Array.from({ length: 20 }, (_, i) => {
-    return three.write(leader, `key-${i}`, 'x'.repeat(100_000));
+    return cluster.write(leader, `key-${i}`, 'x'.repeat(100_000));
   });
-  await three.outcome(Promise.all(writes));
+  await cluster.outcome(Promise.all(writes));
 
-  const { backend } = three.start(away.id, storage).server;
-  late.applied = () => backend.raft.appliedIndex;
-  await three.outcome(backend.readBarrier());
+  const { backend } = cluster.start(laggingMember.id, storage).server;
+  probe.applied = () => backend.raft.appliedIndex;
+  await cluster.outcome(backend.readBarrier());
 
-  expect(three.value(three.member(away.id), 'key-19')).toHaveLength(100_000);
-  expect(Math.max(...jumps)).toBeLessThanOrEqual(3);
+  expect(cluster.value(cluster.member(laggingMember.id), 'key-19')).toHaveLength(100_000);
+  expect(Math.max(...appliedPerCallback)).toBeLessThanOrEqual(3);
 });
 
 it('confirms the reads of other members while it applies a long command', async () => {
@@ -59,20 +59,20 @@ it('confirms the reads of other members while it applies a long command', async 
     counters.set(id, counter);
     return counter;
   };
-  const three = new TestCluster(['a1', 'b2', 'c3'], { makeV3 });
-  onTestFinished(() => three.close());
-  const leader = await three.leader();
-  const [follower] = await three.followers();
-  await namesPublished(three, leader);
+  const cluster = new TestCluster(['a1', 'b2', 'c3'], { makeV3 });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
+  const [follower] = await cluster.followers();
+  await namesPublished(cluster, leader);
   const totals: unknown[] = [];
-  three.network.drops = ({ kind }, from) => {
+  cluster.network.drops = ({ kind }, from) => {
     if (kind === 'readIndexAnswer') totals.push(counters.get(from)?.content.total);
     return false;
   };
 
-  const long = leader.server.backend.writeV3(addSlowly(200));
+  const slowWrite = leader.server.backend.writeV3(addSlowly(200));
   await turns(10);
-  await three.outcome(Promise.all([long, follower.server.backend.readBarrier()]));
+  await cluster.outcome(Promise.all([slowWrite, follower.server.backend.readBarrier()]));
 
   expect(totals).toEqual([0]);
   expect(counters.get(follower.id)?.content.total).toBe(200);
@@ -85,14 +85,14 @@ it('applies all committed entries during startup, including long commands', asyn
     counters.push(counter);
     return counter;
   };
-  const one = new TestCluster(['a1'], { makeV3 });
-  onTestFinished(() => one.close());
-  const leader = await one.leader();
-  await namesPublished(one, leader);
-  await one.outcome(leader.server.backend.writeV3(addSlowly(50)));
-  for (const key of ['a', 'b']) await one.outcome(one.write(leader, key));
+  const cluster = new TestCluster(['a1'], { makeV3 });
+  onTestFinished(() => cluster.close());
+  const leader = await cluster.leader();
+  await namesPublished(cluster, leader);
+  await cluster.outcome(leader.server.backend.writeV3(addSlowly(50)));
+  for (const key of ['a', 'b']) await cluster.outcome(cluster.write(leader, key));
 
-  one.start('a1', await one.kill('a1'));
+  cluster.start('a1', await cluster.kill('a1'));
 
   expect(counters.map(({ content }) => content.total)).toEqual([50, 50]);
 });

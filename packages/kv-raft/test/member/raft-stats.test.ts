@@ -23,7 +23,7 @@ function reply(index: number, accepted = true, from = 'b2'): Message {
 
 const heartbeat: Message = { kind: 'heartbeat', ...envelope, commit: 0, readRound: 0 };
 
-function started(): {
+function createFixture(): {
   readonly clock: ManualClock;
   readonly stats: RaftStats;
   readonly send: (message: Message) => void;
@@ -34,7 +34,7 @@ function started(): {
 }
 
 it('counts messages sent via the released through() wrapper', () => {
-  const { stats } = started();
+  const { stats } = createFixture();
   const sent: Message[] = [];
 
   stats.through({ send: (messages) => void sent.push(...messages) }).send([append(1)]);
@@ -46,38 +46,39 @@ it('counts a heartbeat as late after more than two intervals', async () => {
   const clock = new ManualClock();
   const metrics = new MemberMetrics();
   const stats = new RaftStats(clock, { heartbeatMs: 100, metrics });
-  const late: (string | undefined)[] = [];
-  const look = (): void => void late.push(metrics.heartbeatsLate.render().at(-1)?.slice(-1));
+  const lateCounts: (string | undefined)[] = [];
+  const recordLateCount = (): void =>
+    void lateCounts.push(metrics.heartbeatsLate.render().at(-1)?.slice(-1));
   for (const ms of [5_000, 200, 201, 100]) {
     await clock.advance(ms);
     stats.onSend([heartbeat]);
-    look();
+    recordLateCount();
   }
 
   // Heartbeats from an earlier term as leader do not count.
   stats.reset();
   await clock.advance(5_000);
   stats.onSend([heartbeat]);
-  look();
+  recordLateCount();
 
-  expect(late).toEqual(['0', '0', '1', '1', '1']);
+  expect(lateCounts).toEqual(['0', '0', '1', '1', '1']);
 });
 
 describe('traffic statistics', () => {
-  const who = { name: 'one', id: 'a1', startTime: 1, leaderSince: 2 };
-  const none = { recvPkgRate: 0, recvBandwidthRate: 0, sendPkgRate: 0, sendBandwidthRate: 0 };
+  const identity = { name: 'one', id: 'a1', startTime: 1, leaderSince: 2 };
+  const zeroRates = { recvPkgRate: 0, recvBandwidthRate: 0, sendPkgRate: 0, sendBandwidthRate: 0 };
 
   it('counts sent and received appends separately, with message and byte rates', async () => {
-    const { clock, stats, send } = started();
+    const { clock, stats, send } = createFixture();
     for (const message of [append(1), heartbeat, append()]) send(message);
     for (const message of [append(1), heartbeat, reply(1)]) stats.onReceive(message);
-    const atOnce = selfStatsView(who, stats);
+    const initialView = selfStatsView(identity, stats);
     await clock.advance(4_000);
 
     const counts = { sendAppendRequestCnt: 2, recvAppendRequestCnt: 1 };
-    expect(atOnce).toEqual({ ...who, ...counts, ...none });
-    expect(selfStatsView(who, stats)).toEqual({
-      ...who,
+    expect(initialView).toEqual({ ...identity, ...counts, ...zeroRates });
+    expect(selfStatsView(identity, stats)).toEqual({
+      ...identity,
       ...counts,
       sendPkgRate: 2 / 4,
       sendBandwidthRate: (100 + 64) / 4,
@@ -87,7 +88,7 @@ describe('traffic statistics', () => {
   });
 
   it('computes rates over at most the last ten seconds and 200 messages', async () => {
-    const { clock, stats } = started();
+    const { clock, stats } = createFixture();
     const rates: unknown[] = [];
     stats.sent.add(50);
     await clock.advance(9_000);
@@ -115,7 +116,7 @@ describe('traffic statistics', () => {
 
 describe('follower statistics', () => {
   /** etcd reports a minimum of 2^63 - 1 nanoseconds when it has no samples. */
-  const silent: FollowerStats['latency'] = {
+  const emptyLatency: FollowerStats['latency'] = {
     current: 0,
     average: 0,
     standardDeviation: 0,
@@ -124,7 +125,7 @@ describe('follower statistics', () => {
   };
 
   it('measures the latency from an append to its reply', async () => {
-    const { clock, stats, send } = started();
+    const { clock, stats, send } = createFixture();
     for (const ms of [20, 10, 30, 20]) {
       send(append(1));
       await clock.advance(ms);
@@ -140,7 +141,7 @@ describe('follower statistics', () => {
   });
 
   it('measures from the first unacknowledged append to the reply that covers it', async () => {
-    const { clock, stats, send } = started();
+    const { clock, stats, send } = createFixture();
     send(append());
     await clock.advance(1);
     send(append(5));
@@ -162,7 +163,7 @@ describe('follower statistics', () => {
   });
 
   it('counts a rejected append or a disconnect as a failure, and restarts the measurement', async () => {
-    const { clock, stats, send } = started();
+    const { clock, stats, send } = createFixture();
     send(append(5));
     await clock.advance(100);
     stats.onReceive({ kind: 'heartbeat', ...envelope, from: 'b2', commit: 0, readRound: 0 });
@@ -178,7 +179,7 @@ describe('follower statistics', () => {
   });
 
   it('ignores replies from a peer that was sent nothing, and clears everything on reset', () => {
-    const { stats, send } = started();
+    const { stats, send } = createFixture();
     stats.onReceive(reply(5));
     stats.onReceive(reply(5, false));
     stats.onUnreachable('b2');
@@ -190,8 +191,8 @@ describe('follower statistics', () => {
     expect(before).toEqual([0, 1]);
     const counts = { success: 0, fail: 0 };
     expect(stats.followers(['b2', 'c3'])).toEqual([
-      { id: 'b2', latency: silent, counts },
-      { id: 'c3', latency: silent, counts },
+      { id: 'b2', latency: emptyLatency, counts },
+      { id: 'c3', latency: emptyLatency, counts },
     ]);
   });
 });

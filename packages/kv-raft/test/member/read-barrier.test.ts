@@ -5,7 +5,7 @@ import { ReadBarrier } from '../../src/member/read-barrier.js';
 import type { ReadOutcome } from '../../src/member/read-barrier.js';
 import { turns } from '../support/test-cluster.js';
 
-class Setup {
+class Fixture {
   readonly clock = new ManualClock();
   readonly asked: number[] = [];
   readonly readsSlow = new Counter('slow').fromZero();
@@ -14,12 +14,12 @@ class Setup {
   readonly barrier: ReadBarrier;
 
   constructor({ retryMs }: { readonly retryMs: number | undefined } = { retryMs: 1_000 }) {
-    let last = 500;
+    let lastRound = 500;
     this.barrier = new ReadBarrier({
       clock: this.clock,
       timeoutMs: 7_000,
       retryMs,
-      nextRound: () => (last += 1),
+      nextRound: () => (lastRound += 1),
       ask: (round) => {
         if (this.reachable) this.asked.push(round);
         return this.reachable;
@@ -41,60 +41,60 @@ const ok = { ok: true } as const;
 
 describe('ReadBarrier', () => {
   it('shares one round among waiting reads', async () => {
-    const setup = new Setup();
-    const first = setup.read();
-    const second = setup.read();
+    const fixture = new Fixture();
+    const first = fixture.read();
+    const second = fixture.read();
 
-    setup.barrier.flush();
-    setup.barrier.confirm(501, 10);
+    fixture.barrier.flush();
+    fixture.barrier.confirm(501, 10);
     await turns(2);
 
-    expect(setup.asked).toEqual([501]);
+    expect(fixture.asked).toEqual([501]);
     expect([first, second]).toEqual([[ok], [ok]]);
   });
 
   it('forgets finished reads, and counts a read as slow at most once', async () => {
-    const setup = new Setup();
-    setup.read();
-    setup.barrier.flush();
-    setup.barrier.confirm(501, 10);
-    setup.read();
-    await setup.clock.advance(7_000);
+    const fixture = new Fixture();
+    fixture.read();
+    fixture.barrier.flush();
+    fixture.barrier.confirm(501, 10);
+    fixture.read();
+    await fixture.clock.advance(7_000);
 
-    for (const _ of [1, 2]) setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    for (const _ of [1, 2]) fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
 
-    expect(setup.readsSlow.render().at(-1)).toBe('slow 1');
+    expect(fixture.readsSlow.render().at(-1)).toBe('slow 1');
   });
 
   it('does not complete a read with a round that started before it', async () => {
-    const setup = new Setup();
-    setup.read();
-    setup.barrier.flush();
-    const late = setup.read();
+    const fixture = new Fixture();
+    fixture.read();
+    fixture.barrier.flush();
+    const laterRead = fixture.read();
 
-    setup.barrier.confirm(501, 10);
+    fixture.barrier.confirm(501, 10);
     await turns(2);
-    const early = [...late];
-    setup.barrier.confirm(502, 10);
+    const afterFirstRound = [...laterRead];
+    fixture.barrier.confirm(502, 10);
     await turns(2);
 
-    expect(early).toEqual([]);
-    expect(late).toEqual([ok]);
+    expect(afterFirstRound).toEqual([]);
+    expect(laterRead).toEqual([ok]);
   });
 
   it('waits until the confirmed index is applied', async () => {
-    const setup = new Setup();
-    const read = setup.read();
-    setup.barrier.flush();
+    const fixture = new Fixture();
+    const read = fixture.read();
+    fixture.barrier.flush();
 
-    setup.barrier.confirm(501, 12);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    setup.applied = 11;
-    setup.barrier.applied();
+    fixture.barrier.confirm(501, 12);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    fixture.applied = 11;
+    fixture.barrier.applied();
     await turns(2);
     const before = [...read];
-    setup.applied = 12;
-    setup.barrier.applied();
+    fixture.applied = 12;
+    fixture.barrier.applied();
     await turns(2);
 
     expect(before).toEqual([]);
@@ -102,152 +102,152 @@ describe('ReadBarrier', () => {
   });
 
   it('retries a failed or overdue round, and ignores the old response', async () => {
-    const setup = new Setup();
-    await setup.clock.advance(5_000);
-    const read = setup.read();
-    setup.barrier.flush();
-    setup.barrier.failAllRounds();
-    setup.barrier.flush();
-    await setup.clock.advance(999);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    const early = [...setup.asked];
-    await setup.clock.advance(1);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    const fixture = new Fixture();
+    await fixture.clock.advance(5_000);
+    const read = fixture.read();
+    fixture.barrier.flush();
+    fixture.barrier.failAllRounds();
+    fixture.barrier.flush();
+    await fixture.clock.advance(999);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    const roundsBeforeRetry = [...fixture.asked];
+    await fixture.clock.advance(1);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
 
-    setup.barrier.confirm(501, 1);
-    setup.barrier.confirm(502, 1);
+    fixture.barrier.confirm(501, 1);
+    fixture.barrier.confirm(502, 1);
     await turns(2);
     const before = [...read];
-    setup.barrier.confirm(503, 10);
+    fixture.barrier.confirm(503, 10);
     await turns(2);
 
-    expect(early).toEqual([501, 502]);
-    expect(setup.asked).toEqual([501, 502, 503]);
+    expect(roundsBeforeRetry).toEqual([501, 502]);
+    expect(fixture.asked).toEqual([501, 502, 503]);
     expect(before).toEqual([]);
     expect(read).toEqual([ok]);
   });
 
   it('keeps at most two rounds in flight, and later reads share the next', async () => {
-    const setup = new Setup();
+    const fixture = new Fixture();
     const reads: ReadOutcome[][] = [];
     for (let i = 0; i < 5; i += 1) {
-      reads.push(setup.read());
-      setup.barrier.flush();
+      reads.push(fixture.read());
+      fixture.barrier.flush();
     }
-    const atFirst = [...setup.asked];
+    const initialRounds = [...fixture.asked];
 
-    setup.barrier.confirm(501, 10);
-    const next = [...setup.asked];
-    for (const round of [502, 503]) setup.barrier.confirm(round, 10);
+    fixture.barrier.confirm(501, 10);
+    const roundsAfterConfirm = [...fixture.asked];
+    for (const round of [502, 503]) fixture.barrier.confirm(round, 10);
     await turns(2);
 
-    expect(atFirst).toEqual([501, 502]);
-    expect(next).toEqual([501, 502, 503]);
-    expect(setup.asked).toEqual(next);
+    expect(initialRounds).toEqual([501, 502]);
+    expect(roundsAfterConfirm).toEqual([501, 502, 503]);
+    expect(fixture.asked).toEqual(roundsAfterConfirm);
     expect(reads).toEqual(Array(5).fill([ok]));
   });
 
   it('times out both waiting and confirmed reads', async () => {
-    const setup = new Setup();
-    await setup.clock.advance(5_000);
-    const confirmed = setup.read();
-    setup.barrier.flush();
-    setup.barrier.confirm(501, 99);
-    setup.reachable = false;
-    const waiting = setup.read();
+    const fixture = new Fixture();
+    await fixture.clock.advance(5_000);
+    const confirmed = fixture.read();
+    fixture.barrier.flush();
+    fixture.barrier.confirm(501, 99);
+    fixture.reachable = false;
+    const waiting = fixture.read();
 
-    await setup.clock.advance(6_999);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    await fixture.clock.advance(6_999);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
     await turns(2);
     const before = [...confirmed, ...waiting];
-    await setup.clock.advance(1);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    await fixture.clock.advance(1);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
     await turns(2);
 
-    const failed = { ok: false, failure: 'E_RAFT_TIMEOUT' };
+    const failure = { ok: false, failure: 'E_RAFT_TIMEOUT' };
     expect(before).toEqual([]);
-    expect([confirmed, waiting]).toEqual([[failed], [failed]]);
+    expect([confirmed, waiting]).toEqual([[failure], [failure]]);
   });
 
   it('times out a read without a leader, with the failure that the callback chooses', async () => {
-    const setup = new Setup();
-    setup.reachable = false;
-    const read = setup.read();
+    const fixture = new Fixture();
+    fixture.reachable = false;
+    const read = fixture.read();
 
-    await setup.clock.advance(6_999);
-    setup.barrier.expire(() => 'E_RAFT_NO_LEADER');
+    await fixture.clock.advance(6_999);
+    fixture.barrier.expire(() => 'E_RAFT_NO_LEADER');
     await turns(2);
     expect(read).toEqual([]);
-    await setup.clock.advance(1);
-    const began: number[] = [];
-    setup.barrier.expire((startedAt) => {
-      began.push(startedAt);
+    await fixture.clock.advance(1);
+    const startTimes: number[] = [];
+    fixture.barrier.expire((startedAt) => {
+      startTimes.push(startedAt);
       return 'E_RAFT_NO_LEADER';
     });
     await turns(2);
 
     expect(read).toEqual([{ ok: false, failure: 'E_RAFT_NO_LEADER' }]);
-    expect(began).toEqual([0]);
+    expect(startTimes).toEqual([0]);
   });
 
   it('lets lost reads time out if retries are disabled, as in etcd', async () => {
-    const setup = new Setup({ retryMs: undefined });
-    const lost = [setup.read()];
-    setup.barrier.flush();
-    setup.barrier.fail(501);
-    setup.barrier.fail(77);
-    setup.barrier.flush();
-    lost.push(setup.read());
-    setup.barrier.flush();
-    lost.push(setup.read());
-    setup.barrier.loseAll();
-    setup.barrier.flush();
-    const whenLost = [...setup.asked];
-    const unanswered = [setup.read(), setup.read()];
+    const fixture = new Fixture({ retryMs: undefined });
+    const lost = [fixture.read()];
+    fixture.barrier.flush();
+    fixture.barrier.fail(501);
+    fixture.barrier.fail(77);
+    fixture.barrier.flush();
+    lost.push(fixture.read());
+    fixture.barrier.flush();
+    lost.push(fixture.read());
+    fixture.barrier.loseAll();
+    fixture.barrier.flush();
+    const roundsAfterLoss = [...fixture.asked];
+    const inFlight = [fixture.read(), fixture.read()];
     for (const round of [503, 504]) {
-      setup.barrier.flush();
-      if (round === 503) unanswered.push(setup.read());
+      fixture.barrier.flush();
+      if (round === 503) inFlight.push(fixture.read());
     }
 
-    for (const round of [501, 502]) setup.barrier.confirm(round, 10);
-    await setup.clock.advance(6_999);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    for (const round of [501, 502]) fixture.barrier.confirm(round, 10);
+    await fixture.clock.advance(6_999);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
     await turns(2);
-    const early = [...lost, ...unanswered].flat();
-    await setup.clock.advance(1);
-    setup.barrier.expire(() => 'E_RAFT_TIMEOUT');
-    const next: ReadOutcome[][] = [];
+    const beforeTimeout = [...lost, ...inFlight].flat();
+    await fixture.clock.advance(1);
+    fixture.barrier.expire(() => 'E_RAFT_TIMEOUT');
+    const newReads: ReadOutcome[][] = [];
     for (let i = 0; i < 2; i += 1) {
-      next.push(setup.read());
-      setup.barrier.flush();
+      newReads.push(fixture.read());
+      fixture.barrier.flush();
     }
-    const asked = [...setup.asked];
-    for (const round of [505, 506]) setup.barrier.confirm(round, 10);
+    const requestedRounds = [...fixture.asked];
+    for (const round of [505, 506]) fixture.barrier.confirm(round, 10);
     await turns(2);
 
-    expect(early).toEqual([]);
-    const failed = { ok: false, failure: 'E_RAFT_TIMEOUT' };
-    expect([...lost, ...unanswered]).toEqual(Array(6).fill([failed]));
-    expect(whenLost, 'only new reads start a round').toEqual([501, 502]);
-    expect(asked).toEqual([501, 502, 503, 504, 505, 506]);
-    expect(next).toEqual([[ok], [ok]]);
+    expect(beforeTimeout).toEqual([]);
+    const failure = { ok: false, failure: 'E_RAFT_TIMEOUT' };
+    expect([...lost, ...inFlight]).toEqual(Array(6).fill([failure]));
+    expect(roundsAfterLoss, 'only new reads start a round').toEqual([501, 502]);
+    expect(requestedRounds).toEqual([501, 502, 503, 504, 505, 506]);
+    expect(newReads).toEqual([[ok], [ok]]);
   });
 
   it('fails all reads on shutdown', async () => {
-    const setup = new Setup();
-    const confirmed = setup.read();
-    setup.barrier.flush();
-    setup.barrier.confirm(501, 99);
-    const asked = setup.read();
-    setup.barrier.flush();
-    const waiting = setup.read();
+    const fixture = new Fixture();
+    const confirmed = fixture.read();
+    fixture.barrier.flush();
+    fixture.barrier.confirm(501, 99);
+    const inFlight = fixture.read();
+    fixture.barrier.flush();
+    const waiting = fixture.read();
 
-    setup.barrier.failAll('E_RAFT_STOPPED');
-    setup.barrier.flush();
+    fixture.barrier.failAll('E_RAFT_STOPPED');
+    fixture.barrier.flush();
     await turns(2);
 
-    const failed = { ok: false, failure: 'E_RAFT_STOPPED' };
-    expect([confirmed, asked, waiting]).toEqual([[failed], [failed], [failed]]);
-    expect(setup.asked).toEqual([501, 502]);
+    const failure = { ok: false, failure: 'E_RAFT_STOPPED' };
+    expect([confirmed, inFlight, waiting]).toEqual([[failure], [failure], [failure]]);
+    expect(fixture.asked).toEqual([501, 502]);
   });
 });

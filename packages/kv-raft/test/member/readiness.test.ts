@@ -6,76 +6,83 @@ import { MemoryStorage } from '../support/memory-storage.js';
 import { cluster, namesPublished, turns } from '../support/test-cluster.js';
 
 it("is announced once its name is published and it has applied the leader's first entry", async () => {
-  const three = cluster();
-  const starting = [...three.members.values()].map(({ server }) => server.isAnnounced);
-  await namesPublished(three, await three.leader());
-  const [behind, other] = await three.followers();
-  await three.until('the member to be announced', () => behind.server.isAnnounced || undefined);
+  const cluster = cluster();
+  const atStartup = [...cluster.members.values()].map(({ server }) => server.isAnnounced);
+  await namesPublished(cluster, await cluster.leader());
+  const [lagging, otherFollower] = await cluster.followers();
+  await cluster.until('the member to be announced', () => lagging.server.isAnnounced || undefined);
 
-  await three.kill((await three.leader()).id);
-  await three.until('no leader', () =>
-    behind.server.backend.raft.leaderId === undefined ? true : undefined,
+  await cluster.kill((await cluster.leader()).id);
+  await cluster.until('no leader', () =>
+    lagging.server.backend.raft.leaderId === undefined ? true : undefined,
   );
-  const leaderless = behind.server.isAnnounced;
-  three.network.drops = ({ kind }, _from, to) => kind === 'append' && to === behind.id;
-  await three.until('the next leader', () => behind.server.backend.raft.leaderId);
-  const withoutEntry = behind.server.isAnnounced;
-  three.network.drops = () => false;
-  await three.until("the new leader's first entry", () => behind.server.isAnnounced || undefined);
+  const whileLeaderless = lagging.server.isAnnounced;
+  cluster.network.drops = ({ kind }, _from, to) => kind === 'append' && to === lagging.id;
+  await cluster.until('the next leader', () => lagging.server.backend.raft.leaderId);
+  const beforeLeaderEntry = lagging.server.isAnnounced;
+  cluster.network.drops = () => false;
+  await cluster.until(
+    "the new leader's first entry",
+    () => lagging.server.isAnnounced || undefined,
+  );
 
-  expect(starting).toEqual([false, false, false]);
-  expect([leaderless, withoutEntry, other.server.isAnnounced]).toEqual([false, false, true]);
+  expect(atStartup).toEqual([false, false, false]);
+  expect([whileLeaderless, beforeLeaderEntry, otherFollower.server.isAnnounced]).toEqual([
+    false,
+    false,
+    true,
+  ]);
 });
 
 it('is not announced before its name is published', async () => {
-  const three = cluster();
-  three.network.drops = ({ kind }) => kind === 'propose';
-  const leader = await three.leader();
-  const [follower] = await three.followers();
-  await three.outcome(three.write(leader, 'key'));
-  await three.until('the write', () => three.value(follower, 'key'));
-  const early = follower.server.isAnnounced;
-  three.network.drops = () => false;
+  const cluster = cluster();
+  cluster.network.drops = ({ kind }) => kind === 'propose';
+  const leader = await cluster.leader();
+  const [follower] = await cluster.followers();
+  await cluster.outcome(cluster.write(leader, 'key'));
+  await cluster.until('the write', () => cluster.value(follower, 'key'));
+  const beforePublish = follower.server.isAnnounced;
+  cluster.network.drops = () => false;
 
-  await three.until('the member to be announced', () => follower.server.isAnnounced || undefined);
+  await cluster.until('the member to be announced', () => follower.server.isAnnounced || undefined);
 
-  expect(early).toBe(false);
+  expect(beforePublish).toBe(false);
 });
 
 it('is alone after it steps down because its only peer died', async () => {
-  const two = cluster(['a1', 'b2']);
-  const { id, server } = await two.leader();
-  await two.kill(id === 'a1' ? 'b2' : 'a1');
+  const cluster = cluster(['a1', 'b2']);
+  const { id, server } = await cluster.leader();
+  await cluster.kill(id === 'a1' ? 'b2' : 'a1');
   await turns();
-  const atOnce = [server.backend.raft.leaderId, server.isAlone];
+  const beforeStepDown = [server.backend.raft.leaderId, server.isAlone];
 
-  await two.until('no leader', () =>
+  await cluster.until('no leader', () =>
     server.backend.raft.leaderId === undefined ? true : undefined,
   );
 
-  expect([atOnce, server.isAlone]).toEqual([[id, false], true]);
+  expect([beforeStepDown, server.isAlone]).toEqual([[id, false], true]);
 });
 
 it('is alone only if there is no leader and no quorum is connected', async () => {
-  const three = cluster();
-  const leader = await three.leader();
-  const [one, other] = await three.followers();
-  const { server } = one;
-  const seen = [server.isAlone];
-  three.network.drops = ({ kind }) => kind === 'voteRequest';
-  await three.kill(leader.id);
-  await three.until('no leader', () =>
+  const cluster = cluster();
+  const leader = await cluster.leader();
+  const [follower, otherFollower] = await cluster.followers();
+  const { server } = follower;
+  const states = [server.isAlone];
+  cluster.network.drops = ({ kind }) => kind === 'voteRequest';
+  await cluster.kill(leader.id);
+  await cluster.until('no leader', () =>
     server.backend.raft.leaderId === undefined ? true : undefined,
   );
-  seen.push(server.isAlone);
-  await three.kill(other.id);
+  states.push(server.isAlone);
+  await cluster.kill(otherFollower.id);
   await turns();
-  seen.push(server.isAlone);
-  const joins = three.start(
+  states.push(server.isAlone);
+  const joiningMember = cluster.start(
     'd4',
     new MemoryStorage({ clusterId: 'c1', memberId: 'd4' }, [], hard(0)),
   );
-  seen.push(joins.server.isAlone);
+  states.push(joiningMember.server.isAlone);
 
-  expect(seen).toEqual([false, false, true, false]);
+  expect(states).toEqual([false, false, true, false]);
 });

@@ -14,13 +14,13 @@ const message = (term: number): Message => ({
   readRound: 0,
 });
 
-class Setup {
+class Fixture {
   readonly storage = new MemoryStorage(identity, [], hard(0));
   readonly told: string[] = [];
   readonly queue = new SaveQueue({
     storage: this.storage,
-    onSaved: (number, messages) => {
-      this.told.push(`saved ${number}`, ...messages.map(({ term }) => `message ${term}`));
+    onSaved: (readyNumber, messages) => {
+      this.told.push(`saved ${readyNumber}`, ...messages.map(({ term }) => `message ${term}`));
     },
     onFailure: (error) => this.told.push(`failed: ${(error as Error).message}`),
   });
@@ -28,22 +28,22 @@ class Setup {
 
 describe('SaveQueue', () => {
   it('reports a Ready as saved, with its messages, only once it is on disk', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 2, 1), messagesAfterSave: [message(1)] }));
 
     queue.flush();
     await turns(3);
-    const before = [...told];
+    const before = [...events];
     storage.release();
     await turns(3);
 
     expect(before).toEqual([]);
-    expect(told).toEqual(['saved 1', 'message 1']);
+    expect(events).toEqual(['saved 1', 'message 1']);
   });
 
   it('combines all Readys that arrive during a save into one batch', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     storage.hold();
     for (let i = 1; i <= 6; i += 1) {
       queue.add(ready(i, { entries: entries(i, i, 1) }));
@@ -55,30 +55,30 @@ describe('SaveQueue', () => {
     queue.flush();
     await turns(3);
 
-    expect(told).toEqual(['saved 1', 'saved 6']);
+    expect(events).toEqual(['saved 1', 'saved 6']);
     expect(storage.saved.map(({ runs }) => runs.flat().length)).toEqual([1, 5]);
   });
 
   it('completes a Ready that needs no sync immediately, or with the batch in flight', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     queue.add(ready(1, { messagesAfterSave: [message(1)] }));
-    const atOnce = [...told];
+    const immediateEvents = [...events];
     storage.hold();
     queue.add(ready(2, { entries: entries(1, 1, 1) }));
     queue.flush();
     queue.add(ready(3, { messagesAfterSave: [message(3)] }));
-    const before = [...told];
+    const before = [...events];
 
     storage.release();
     await turns(3);
 
-    expect(atOnce).toEqual(['saved 1', 'message 1']);
-    expect(before).toEqual(atOnce);
-    expect(told.slice(2)).toEqual(['saved 3', 'message 3']);
+    expect(immediateEvents).toEqual(['saved 1', 'message 1']);
+    expect(before).toEqual(immediateEvents);
+    expect(events.slice(2)).toEqual(['saved 3', 'message 3']);
   });
 
   it('completes a Ready that needs no sync only after all earlier Readys', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 1, 1) }));
     queue.flush();
@@ -87,16 +87,16 @@ describe('SaveQueue', () => {
 
     storage.release();
     await turns(3);
-    const first = [...told];
+    const afterFirstBatch = [...events];
     queue.flush();
     await turns(3);
 
-    expect(first).toEqual(['saved 1']);
-    expect(told.slice(1)).toEqual(['saved 3', 'message 3']);
+    expect(afterFirstBatch).toEqual(['saved 1']);
+    expect(events.slice(1)).toEqual(['saved 3', 'message 3']);
   });
 
   it('saves a lone commit index with the next batch, or when idle', async () => {
-    const { storage, queue } = new Setup();
+    const { storage, queue } = new Fixture();
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1, 0) }));
     queue.add(ready(2, { hardState: hard(1, 2) }));
     queue.add(ready(3));
@@ -114,7 +114,7 @@ describe('SaveQueue', () => {
   });
 
   it('never saves a commit index before the entries that it covers', async () => {
-    const { storage, queue } = new Setup();
+    const { storage, queue } = new Fixture();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1, 3) }));
     queue.flushIdle();
@@ -129,7 +129,7 @@ describe('SaveQueue', () => {
   });
 
   it('drops queued entries that a snapshot replaces', async () => {
-    const { storage, queue } = new Setup();
+    const { storage, queue } = new Fixture();
     const snapshot = { index: 50, term: 2, voters: ['a1'] };
     queue.add(ready(1, { entries: entries(1, 3, 1), hardState: hard(1) }));
     queue.add(ready(2, { snapshot, entries: entries(51, 51, 2), hardState: hard(2, 50) }));
@@ -144,7 +144,7 @@ describe('SaveQueue', () => {
   });
 
   it('reports a failed save, and nothing as saved', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     storage.hold();
     queue.add(ready(1, { entries: entries(1, 1, 1), messagesAfterSave: [message(1)] }));
     queue.flush();
@@ -152,16 +152,16 @@ describe('SaveQueue', () => {
     storage.fail();
     await turns(3);
 
-    expect(told).toEqual(['failed: writing the log failed: EIO']);
+    expect(events).toEqual(['failed: writing the log failed: EIO']);
   });
 
   it('reports a failure to save a lone commit index', async () => {
-    const { storage, queue, told } = new Setup();
+    const { storage, queue, told: events } = new Fixture();
     storage.fail();
     queue.add(ready(1, { hardState: hard(1, 3) }));
     queue.flushIdle();
     await turns(3);
 
-    expect(told).toEqual(['saved 1', 'failed: writing the log failed: EIO']);
+    expect(events).toEqual(['saved 1', 'failed: writing the log failed: EIO']);
   });
 });

@@ -3,7 +3,7 @@ import type { Status } from '@corral/raft';
 import { describe, expect, it } from 'vitest';
 import { countersView, raftStatusView } from '../../src/member/server-views.js';
 
-const alone: Status = {
+const leaderless: Status = {
   id: 'a1',
   role: 'preCandidate',
   term: 3,
@@ -21,7 +21,7 @@ const alone: Status = {
   pendingChange: undefined,
 };
 const leader: Status = {
-  ...alone,
+  ...leaderless,
   role: 'leader',
   vote: 'a1',
   leader: 'a1',
@@ -46,12 +46,12 @@ describe('raftStatusView', () => {
     ],
     [
       'a member without a leader',
-      alone,
+      leaderless,
       { vote: '0', lead: '0', raftState: 'StatePreCandidate', progress: {} },
     ],
     [
       'a learner',
-      { ...alone, id: 'c3', role: 'follower' as const },
+      { ...leaderless, id: 'c3', role: 'follower' as const },
       {
         id: 'c3',
         vote: '0',
@@ -61,14 +61,14 @@ describe('raftStatusView', () => {
         progress: {},
       },
     ],
-  ])('formats the status of %s with etcd’s names', (_who, status, told) => {
-    expect(raftStatusView(status)).toEqual({ ...common, ...told });
+  ])('formats the status of %s with etcd’s names', (_label, status, expected) => {
+    expect(raftStatusView(status)).toEqual({ ...common, ...expected });
   });
 });
 
 describe('countersView', () => {
   it('reports Raft, proposal and disk metrics', () => {
-    const facts = {
+    const state = {
       leaderChanges: 2,
       pendingProposals: 4,
       isRestoring: true,
@@ -86,11 +86,11 @@ describe('countersView', () => {
       corral_wal_fsyncs_total: 11,
     };
 
-    const told = [leader, alone].map((status) =>
-      Object.fromEntries(countersView({ ...facts, status })),
+    const counters = [leader, leaderless].map((status) =>
+      Object.fromEntries(countersView({ ...state, status })),
     );
 
-    expect(told).toEqual([
+    expect(counters).toEqual([
       { ...common, etcd_server_has_leader: 1, etcd_server_is_leader: 1 },
       { ...common, etcd_server_has_leader: 0, etcd_server_is_leader: 0 },
     ]);

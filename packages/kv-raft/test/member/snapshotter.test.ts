@@ -78,12 +78,12 @@ it.each([
     { entries: 300_000, bytes: 40 * MiB + 1, lastBytes: 40 * MiB + 6e7 },
     true,
   ],
-])('%s', (_what, applied, expected) => {
+])('%s', (_label, applied, expected) => {
   expect(isDue(applied, 10)).toBe(expected);
 });
 
 /** A fake state, storage and core that record their calls. A snapshot is due every three entries. */
-class Setup {
+class Fixture {
   readonly lines: string[] = [];
   readonly log = new RecordingLog();
   /** The size of the serialized state. */
@@ -95,12 +95,12 @@ class Setup {
     appliedBytes: 0,
     isBusy: false,
     beginSnapshot: () => {
-      let left = this.stateBytes;
+      let remainingBytes = this.stateBytes;
       return {
         next: (max: number) => {
           this.#now += 5;
-          const chunk = Buffer.alloc(Math.min(left, max));
-          left -= chunk.length;
+          const chunk = Buffer.alloc(Math.min(remainingBytes, max));
+          remainingBytes -= chunk.length;
           return chunk.length === 0 ? undefined : chunk;
         },
         cancel: () => void this.lines.push('cancel'),
@@ -115,27 +115,27 @@ class Setup {
   readonly metrics = new MemberMetrics();
   readonly snapshotter: Snapshotter;
 
-  constructor(last = { index: 0, bytes: 0 }) {
-    const say = (line: string): Promise<void> => {
+  constructor(lastSnapshot = { index: 0, bytes: 0 }) {
+    const record = (line: string): Promise<void> => {
       this.lines.push(line);
       return Promise.resolve();
     };
     const create = async ({ index }: SnapshotMeta) => {
-      await say(`create ${index}`);
+      await record(`create ${index}`);
       this.beforeCreate();
       return {
         write: async ({ length }: Uint8Array) => {
           this.slices.push(length);
           await this.beforeSlice();
         },
-        finish: () => say('finish'),
-        abandon: () => say('abandon'),
+        finish: () => record('finish'),
+        abandon: () => record('abandon'),
       };
     };
-    this.applier.appliedIndex = last.index;
+    this.applier.appliedIndex = lastSnapshot.index;
     const options = {
       applier: this.applier,
-      storage: { createSnapshot: create, commitSnapshot: () => say('commit') },
+      storage: { createSnapshot: create, commitSnapshot: () => record('commit') },
       clock: this.clock,
       logger: this.log,
       metrics: this.metrics,
@@ -145,11 +145,11 @@ class Setup {
         tailStart: (index: number, entries: number, bytes: number) =>
           bytes === keptBytesMax ? index - entries : 0,
         compact: ({ index }: SnapshotMeta, from: number) =>
-          void say(`compact ${index} from ${from}`),
+          void record(`compact ${index} from ${from}`),
       },
-      onFailure: (error: unknown) => void say(`failed: ${(error as Error).message}`),
+      onFailure: (error: unknown) => void record(`failed: ${(error as Error).message}`),
     };
-    this.snapshotter = new Snapshotter(options, last);
+    this.snapshotter = new Snapshotter(options, lastSnapshot);
   }
 
   /** Applies `count` entries, calling `maybeStart` after each. Returns the recorded calls. */
@@ -168,7 +168,7 @@ class Setup {
   }
 }
 
-const whole = (index: number): string[] => [
+const completeSnapshot = (index: number): string[] => [
   `create ${index}`,
   'finish',
   'commit',
@@ -177,131 +177,133 @@ const whole = (index: number): string[] => [
 
 describe('Snapshotter', () => {
   it('takes a snapshot after enough entries, and compacts the log once it is durable', async () => {
-    const setup = new Setup();
+    const fixture = new Fixture();
 
-    expect(await setup.apply(2)).toEqual([]);
-    expect(await setup.apply(1)).toEqual(whole(3));
-    expect(await setup.apply(2)).toEqual([]);
-    expect(await setup.apply(1)).toEqual(whole(6));
-    expect(setup.log.lines.map(({ message }) => message)).toEqual(Array(2).fill('saved snapshot'));
+    expect(await fixture.apply(2)).toEqual([]);
+    expect(await fixture.apply(1)).toEqual(completeSnapshot(3));
+    expect(await fixture.apply(2)).toEqual([]);
+    expect(await fixture.apply(1)).toEqual(completeSnapshot(6));
+    expect(fixture.log.lines.map(({ message }) => message)).toEqual(
+      Array(2).fill('saved snapshot'),
+    );
     // Each snapshot called `next` twice, for 5 ms each: once for its chunk, and once to find the end.
-    const figures = setup.metrics.snapshotMaking.render().slice(-2);
-    expect(figures.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
+    const metricLines = fixture.metrics.snapshotMaking.render().slice(-2);
+    expect(metricLines.map((line) => line.split(' ')[1])).toEqual(['0.02', '2']);
   });
 
   it('writes 128 KiB chunks, one snapshot at a time, and never starts during a long command', async () => {
-    const setup = new Setup();
-    setup.stateBytes = 300 * 1024;
-    let goOn = (): void => undefined;
-    setup.beforeSlice = () => new Promise((resolve) => (goOn = resolve));
-    setup.applier.isBusy = true;
-    const amid = await setup.apply(3);
-    setup.applier.isBusy = false;
+    const fixture = new Fixture();
+    fixture.stateBytes = 300 * 1024;
+    let resume = (): void => undefined;
+    fixture.beforeSlice = () => new Promise((resolve) => (resume = resolve));
+    fixture.applier.isBusy = true;
+    const whileBusy = await fixture.apply(3);
+    fixture.applier.isBusy = false;
 
-    const first = await setup.apply(9);
-    setup.beforeSlice = () => undefined;
-    goOn();
+    const afterStart = await fixture.apply(9);
+    fixture.beforeSlice = () => undefined;
+    resume();
     await turns(3);
 
-    expect([amid, first]).toEqual([[], ['create 4']]);
-    expect(setup.lines.splice(0)).toEqual(whole(4).slice(1));
-    expect(setup.slices).toEqual([128 * 1024, 128 * 1024, 44 * 1024]);
-    expect(await setup.apply(1)).toEqual(whole(13));
+    expect([whileBusy, afterStart]).toEqual([[], ['create 4']]);
+    expect(fixture.lines.splice(0)).toEqual(completeSnapshot(4).slice(1));
+    expect(fixture.slices).toEqual([128 * 1024, 128 * 1024, 44 * 1024]);
+    expect(await fixture.apply(1)).toEqual(completeSnapshot(13));
   });
 
-  it.each<readonly [string, (bytes: number) => Setup | Promise<Setup>]>([
-    ['a recovered snapshot', (bytes) => new Setup({ index: 3, bytes })],
+  it.each<readonly [string, (bytes: number) => Fixture | Promise<Fixture>]>([
+    ['a recovered snapshot', (bytes) => new Fixture({ index: 3, bytes })],
     [
       'a snapshot from the leader',
       (bytes) => {
-        const setup = new Setup();
-        setup.applier.appliedIndex = 50;
-        setup.snapshotter.installed(50, bytes);
-        return setup;
+        const fixture = new Fixture();
+        fixture.applier.appliedIndex = 50;
+        fixture.snapshotter.installed(50, bytes);
+        return fixture;
       },
     ],
     [
       'a local snapshot',
       async (bytes) => {
-        const setup = new Setup();
-        setup.stateBytes = bytes;
-        await setup.apply(3);
-        return setup;
+        const fixture = new Fixture();
+        fixture.stateBytes = bytes;
+        await fixture.apply(3);
+        return fixture;
       },
     ],
-  ])('uses the entry count alone only if %s was at most 4 MiB', async (_what, begin) => {
-    const small = await begin(4 * MiB);
-    const large = await begin(4 * MiB + 1);
-    const last = small.applier.appliedIndex;
+  ])('uses the entry count alone only if %s was at most 4 MiB', async (_label, createFixture) => {
+    const small = await createFixture(4 * MiB);
+    const large = await createFixture(4 * MiB + 1);
+    const lastIndex = small.applier.appliedIndex;
 
     expect(await small.apply(2)).toEqual([]);
-    expect(await small.apply(1)).toEqual(whole(last + 3));
+    expect(await small.apply(1)).toEqual(completeSnapshot(lastIndex + 3));
     expect(await large.apply(3)).toEqual([]);
   });
 
   it('waits for half the size of a large state in new bytes, every time', async () => {
     const bytes = 10 * MiB;
-    const setup = new Setup({ index: 3, bytes });
-    setup.stateBytes = bytes;
+    const fixture = new Fixture({ index: 3, bytes });
+    fixture.stateBytes = bytes;
 
-    for (const last of [7, 12]) {
-      expect(await setup.apply(last === 7 ? 3 : 4, 0)).toEqual([]);
-      setup.applier.appliedBytes += bytes / 2;
-      setup.snapshotter.maybeStart();
-      expect(await setup.apply(0)).toEqual([]);
-      expect(await setup.apply(1, 1)).toEqual(whole(last));
+    for (const lastIndex of [7, 12]) {
+      expect(await fixture.apply(lastIndex === 7 ? 3 : 4, 0)).toEqual([]);
+      fixture.applier.appliedBytes += bytes / 2;
+      fixture.snapshotter.maybeStart();
+      expect(await fixture.apply(0)).toEqual([]);
+      expect(await fixture.apply(1, 1)).toEqual(completeSnapshot(lastIndex));
     }
   });
 
   it('does not commit a snapshot if one from the leader was installed meanwhile', async () => {
-    const setup = new Setup();
-    setup.beforeSlice = () => setup.snapshotter.installed(3, 1_000);
+    const fixture = new Fixture();
+    fixture.beforeSlice = () => fixture.snapshotter.installed(3, 1_000);
 
-    expect(await setup.apply(3)).toEqual(['create 3', 'finish']);
+    expect(await fixture.apply(3)).toEqual(['create 3', 'finish']);
   });
 
   it('abandons a running snapshot on close, and waits for that', async () => {
-    const setup = new Setup();
-    let goOn = (): void => undefined;
-    setup.beforeSlice = () => new Promise((resolve) => (goOn = resolve));
-    setup.stateBytes = 300 * 1024;
-    await setup.apply(3);
+    const fixture = new Fixture();
+    let resume = (): void => undefined;
+    fixture.beforeSlice = () => new Promise((resolve) => (resume = resolve));
+    fixture.stateBytes = 300 * 1024;
+    await fixture.apply(3);
 
-    const closed = setup.snapshotter.close().then(() => setup.lines.push('closed'));
+    const closed = fixture.snapshotter.close().then(() => fixture.lines.push('closed'));
     await turns(2);
-    const before = [...setup.lines];
-    goOn();
+    const before = [...fixture.lines];
+    resume();
     await closed;
 
     expect(before).toEqual([]);
-    expect(setup.lines.splice(0)).toEqual(['cancel', 'abandon', 'closed']);
-    expect(await setup.apply(9)).toEqual([]);
+    expect(fixture.lines.splice(0)).toEqual(['cancel', 'abandon', 'closed']);
+    expect(await fixture.apply(9)).toEqual([]);
   });
 
   it.each(['beforeCreate', 'beforeChunk'] as const)(
     'keeps the log and retries after as many entries if the disk is full (%s)',
-    async (when) => {
-      const setup = new Setup();
-      setup[when] = () => {
+    async (hook) => {
+      const fixture = new Fixture();
+      fixture[hook] = () => {
         throw new NoSpaceError('E_NO_SPACE', 'no space');
       };
-      const ends = when === 'beforeChunk' ? ['cancel', 'abandon'] : ['cancel'];
+      const cleanupCalls = hook === 'beforeChunk' ? ['cancel', 'abandon'] : ['cancel'];
 
-      expect(await setup.apply(3)).toEqual(['create 3', ...ends]);
-      expect(setup.log.lines.at(-1)?.message).toContain('no space for a snapshot');
-      setup[when] = () => undefined;
-      expect(await setup.apply(2)).toEqual([]);
-      expect(await setup.apply(1)).toEqual(whole(6));
+      expect(await fixture.apply(3)).toEqual(['create 3', ...cleanupCalls]);
+      expect(fixture.log.lines.at(-1)?.message).toContain('no space for a snapshot');
+      fixture[hook] = () => undefined;
+      expect(await fixture.apply(2)).toEqual([]);
+      expect(await fixture.apply(1)).toEqual(completeSnapshot(6));
     },
   );
 
   it('treats any other error as fatal', async () => {
-    const setup = new Setup();
-    setup.beforeSlice = () => {
+    const fixture = new Fixture();
+    fixture.beforeSlice = () => {
       throw new Error('EIO');
     };
 
-    expect(await setup.apply(3)).toEqual(['create 3', 'cancel', 'abandon', 'failed: EIO']);
-    expect(setup.log.lines).toEqual([]);
+    expect(await fixture.apply(3)).toEqual(['create 3', 'cancel', 'abandon', 'failed: EIO']);
+    expect(fixture.log.lines).toEqual([]);
   });
 });

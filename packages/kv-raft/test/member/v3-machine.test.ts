@@ -24,8 +24,8 @@ function addEntry(
 describe('a second state machine', () => {
   it('receives each of its commands once, with the term of the entry', () => {
     const v3 = new Counter();
-    const answers: unknown[] = [];
-    const onRequest = (_id: unknown, answer: unknown): void => void answers.push(answer);
+    const results: unknown[] = [];
+    const onRequest = (_id: unknown, result: unknown): void => void results.push(result);
     const applier = new Applier({ ...nobody, onRequest }, { v3 });
 
     applier.apply(addEntry(1, 5));
@@ -34,7 +34,7 @@ describe('a second state machine', () => {
     applier.apply(addEntry(4, 2, { term: 3 }));
 
     expect(v3.content).toEqual({ total: 7, terms: [1, 3] });
-    expect([answers[0], answers[2]]).toEqual([5, 7]);
+    expect([results[0], results[2]]).toEqual([5, 7]);
   });
 
   it('gets its own snapshot section after the v2 section', () => {
@@ -42,12 +42,12 @@ describe('a second state machine', () => {
     for (let i = 1; i <= 20; i += 1) applier.apply(setEntry(i, `key-${i}`, `value ${i}`));
     applier.apply(addEntry(21, 9));
     const v3 = new Counter();
-    const other = new Applier(nobody, { v3 });
+    const restored = new Applier(nobody, { v3 });
 
-    other.restore({ index: 21, term: 1, voters: [] }, snapshotOf(applier));
+    restored.restore({ index: 21, term: 1, voters: [] }, snapshotOf(applier));
 
     expect(v3.content).toEqual({ total: 9, terms: [1] });
-    expect(other.store.hash()).toBe(applier.store.hash());
+    expect(restored.store.hash()).toBe(applier.store.hash());
   });
 
   it('keeps snapshots byte-identical to release 697853d while it is unused', () => {
@@ -63,8 +63,8 @@ describe('a second state machine', () => {
     const chunks = snapshotOf(applier);
 
     for (const chunk of chunks) hash.update(`${chunk.length}:`).update(chunk);
-    const written = '127b5e68144bfc440d24f047643fe862f92f941de89e7ede6c0f5305038a2a19';
-    expect(hash.digest('hex')).toBe(written);
+    const releasedHash = '127b5e68144bfc440d24f047643fe862f92f941de89e7ede6c0f5305038a2a19';
+    expect(hash.digest('hex')).toBe(releasedHash);
     applier.apply(addEntry(61, 1));
     applier.restore({ index: 60, term: 1, voters: [] }, chunks);
     expect(v3.content.total).toBe(0);
@@ -72,31 +72,36 @@ describe('a second state machine', () => {
 
   it('runs a long command in steps, and takes effect after the last one', () => {
     const v3 = new Counter();
-    const answers: unknown[] = [];
-    const onRequest = (_id: unknown, answer: unknown): void => void answers.push(answer);
+    const results: unknown[] = [];
+    const onRequest = (_id: unknown, result: unknown): void => void results.push(result);
     const applier = new Applier({ ...nobody, onRequest }, { v3 });
-    const seen = (): unknown => [applier.isBusy, applier.appliedIndex, v3.content.total, answers];
+    const observe = (): unknown => [
+      applier.isBusy,
+      applier.appliedIndex,
+      v3.content.total,
+      results,
+    ];
     applier.apply(addEntry(1, 1));
 
     applier.apply(addEntry(2, 2, { command: addSlowly }));
     applier.continue();
-    expect(seen()).toEqual([true, 1, 1, [1]]);
+    expect(observe()).toEqual([true, 1, 1, [1]]);
     expect(() => applier.apply(addEntry(3, 1))).toThrow('entry 3 cannot follow 1');
     applier.continue();
-    expect(seen()).toEqual([false, 2, 3, [1, 3]]);
+    expect(observe()).toEqual([false, 2, 3, [1, 3]]);
 
     applier.apply(addEntry(3, 2, { command: addSlowly }));
     applier.restore({ index: 2, term: 1, voters: [] }, snapshotOf(applier));
     applier.continue();
-    expect(seen()).toEqual([false, 2, 3, [1, 3]]);
+    expect(observe()).toEqual([false, 2, 3, [1, 3]]);
   });
 
   it('stops a member that lacks it, with an error that says what to do', () => {
     const applier = new Applier(nobody, { v3: new Counter() });
     applier.apply(addEntry(1, 1));
-    const old = new Applier(nobody);
+    const v2Applier = new Applier(nobody);
 
-    expect(() => old.restore({ index: 1, term: 1, voters: [] }, snapshotOf(applier))).toThrow(
+    expect(() => v2Applier.restore({ index: 1, term: 1, voters: [] }, snapshotOf(applier))).toThrow(
       'the snapshot contains v3 data: start a version that serves that API',
     );
     expect(() => new Applier(nobody).apply(addEntry(1, 1))).toThrow(
@@ -106,7 +111,7 @@ describe('a second state machine', () => {
 });
 
 describe('a cluster with a second state machine', () => {
-  function counting(options = {}): { all: TestCluster; counters: Map<NodeId, Counter> } {
+  function startCounterCluster(options = {}): { all: TestCluster; counters: Map<NodeId, Counter> } {
     const counters = new Map<NodeId, Counter>();
     const makeV3 = (id: NodeId): Counter => {
       const counter = new Counter();
@@ -120,64 +125,64 @@ describe('a cluster with a second state machine', () => {
     member.server.backend.writeV3(add(amount));
 
   it('responds on the requesting member, and applies a command only once after the leader dies', async () => {
-    const { all, counters } = counting();
-    const leader = await all.leader();
-    await namesPublished(all, leader);
-    const [one, other] = await all.followers();
-    expect(await all.outcome(write(one, 3))).toEqual({ ok: true, answer: 3 });
+    const { all: cluster, counters } = startCounterCluster();
+    const leader = await cluster.leader();
+    await namesPublished(cluster, leader);
+    const [followerA, followerB] = await cluster.followers();
+    expect(await cluster.outcome(write(followerA, 3))).toEqual({ ok: true, answer: 3 });
     // Drop the leader's appends to `followerA`, so that it resends the same commands to the next
     // leader.
-    all.network.drops = (message, from, to) =>
-      from === leader.id && to === one.id && message.kind === 'append';
-    const asked = [write(one), write(one), write(other)];
-    await all.until('the second follower has applied the commands', () =>
-      counters.get(other.id)?.content.total === 6 ? true : undefined,
+    cluster.network.drops = (message, from, to) =>
+      from === leader.id && to === followerA.id && message.kind === 'append';
+    const pendingWrites = [write(followerA), write(followerA), write(followerB)];
+    await cluster.until('the second follower has applied the commands', () =>
+      counters.get(followerB.id)?.content.total === 6 ? true : undefined,
     );
 
-    await all.kill(leader.id);
-    const answers = await all.outcome(Promise.all(asked));
+    await cluster.kill(leader.id);
+    const results = await cluster.outcome(Promise.all(pendingWrites));
 
-    expect(answers).toEqual(
-      Array.from(asked, () => expect.objectContaining({ ok: true }) as unknown),
+    expect(results).toEqual(
+      Array.from(pendingWrites, () => expect.objectContaining({ ok: true }) as unknown),
     );
-    await all.outcome(one.server.backend.readBarrier());
-    expect(counters.get(one.id)?.content.total).toBe(6);
+    await cluster.outcome(followerA.server.backend.readBarrier());
+    expect(counters.get(followerA.id)?.content.total).toBe(6);
   });
 
   it('keeps its leader during a long command, and responds in log order', async () => {
-    const { all, counters } = counting();
-    const leader = await all.leader();
+    const { all: cluster, counters } = startCounterCluster();
+    const leader = await cluster.leader();
     const { backend } = leader.server;
     const { term, commitIndex } = backend.raft;
 
     const writes = [backend.writeV3(addSlowly(200)), write(leader)];
-    await all.until('both commands are committed', () =>
+    await cluster.until('both commands are committed', () =>
       backend.raft.commitIndex >= commitIndex + 2 ? true : undefined,
     );
     const read = backend.readBarrier().then(() => counters.get(leader.id)?.content.total);
-    const answers = await all.outcome(Promise.all([...writes, read]));
+    const results = await cluster.outcome(Promise.all([...writes, read]));
 
-    expect(answers).toEqual([{ ok: true, answer: 200 }, { ok: true, answer: 201 }, 201]);
+    expect(results).toEqual([{ ok: true, answer: 200 }, { ok: true, answer: 201 }, 201]);
     expect(backend.raft.term).toBe(term);
   });
 
   it('catches a member up with a snapshot, and restarts from a snapshot', async () => {
-    const { all, counters } = counting({ snapshotCount: 20, keptEntries: 5 });
-    const leader = await all.leader();
-    await namesPublished(all, leader);
-    const [away] = await all.followers();
-    const storage = await all.kill(away.id);
-    for (let i = 0; i < 50; i += 1) await all.outcome(write(leader));
-    await all.until('a snapshot', () => leader.storage.committed[1]);
+    const { all: cluster, counters } = startCounterCluster({ snapshotCount: 20, keptEntries: 5 });
+    const leader = await cluster.leader();
+    await namesPublished(cluster, leader);
+    const [laggingMember] = await cluster.followers();
+    const storage = await cluster.kill(laggingMember.id);
+    for (let i = 0; i < 50; i += 1) await cluster.outcome(write(leader));
+    await cluster.until('a snapshot', () => leader.storage.committed[1]);
 
-    const back = all.start(away.id, storage);
-    await all.outcome(back.server.backend.readBarrier());
+    const restartedFollower = cluster.start(laggingMember.id, storage);
+    await cluster.outcome(restartedFollower.server.backend.readBarrier());
     expect(storage.saved.some(({ installed }) => installed !== undefined)).toBe(true);
-    expect(counters.get(away.id)?.content.total).toBe(50);
+    expect(counters.get(laggingMember.id)?.content.total).toBe(50);
 
-    const again = all.start(leader.id, await all.kill(leader.id));
-    await all.outcome(again.server.backend.readBarrier());
+    const restartedLeader = cluster.start(leader.id, await cluster.kill(leader.id));
+    await cluster.outcome(restartedLeader.server.backend.readBarrier());
     expect(counters.get(leader.id)?.content.total).toBe(50);
-    expect(await all.outcome(write(again))).toEqual({ ok: true, answer: 51 });
+    expect(await cluster.outcome(write(restartedLeader))).toEqual({ ok: true, answer: 51 });
   });
 });

@@ -9,7 +9,7 @@ import { entry, ofV3, removal, setEntry } from '../support/entries.js';
 import { LoneMember, firstMembers } from '../support/lone-member.js';
 import { set, turns } from '../support/test-cluster.js';
 
-const published = {
+const publishEntry = {
   ...entry(4, 1),
   data: encodeRequest(
     { session: 7, sequence: 1, low: 1 },
@@ -17,7 +17,7 @@ const published = {
   ),
 };
 /** Returns the peers that are marked as started in the latest peer list. */
-function started(member: LoneMember): string[] {
+function startedPeerIds(member: LoneMember): string[] {
   return (member.peers.at(-1) ?? []).filter((peer) => peer.hasStarted).map(({ id }) => id);
 }
 
@@ -53,16 +53,20 @@ describe('peer events reported to the core', () => {
 
 describe('updates to the transport', () => {
   it('marks a peer as started by an unapplied publish entry, from disk or from the leader', async () => {
-    const restarted = new LoneMember({}, [...firstMembers, published]);
+    const restarted = new LoneMember({}, [...firstMembers, publishEntry]);
     const member = new LoneMember();
     await member.follows();
-    const before = started(member);
-    await member.gets([published]);
-    const lists = member.peers.length;
+    const before = startedPeerIds(member);
+    await member.gets([publishEntry]);
+    const peerListCount = member.peers.length;
     await member.gets([setEntry(5, 'key', 'x')]);
 
-    expect([started(restarted), before, started(member)]).toEqual([['c3'], [], ['c3']]);
-    expect(member.peers).toHaveLength(lists);
+    expect([startedPeerIds(restarted), before, startedPeerIds(member)]).toEqual([
+      ['c3'],
+      [],
+      ['c3'],
+    ]);
+    expect(member.peers).toHaveLength(peerListCount);
   });
 
   it('requires the v3 level of peers before a v3 entry is applied', async () => {
@@ -83,15 +87,16 @@ describe('updates to the transport', () => {
     const member = new LoneMember();
     await member.follows();
     await member.gets([removal(4, 'c3')], 4);
-    const last = () => member.peers.at(-1)?.map(({ id, peerUrls }) => `${id} ${peerUrls.join()}`);
-    const seen = [last()];
+    const currentPeers = () =>
+      member.peers.at(-1)?.map(({ id, peerUrls }) => `${id} ${peerUrls.join()}`);
+    const peerLists = [currentPeers()];
     await member.clock.advance(999);
-    seen.push(last());
+    peerLists.push(currentPeers());
     await member.clock.advance(1);
-    seen.push(last());
+    peerLists.push(currentPeers());
 
-    const lingers = ['b2 http://b2:2380', 'c3 '];
-    expect(seen).toEqual([lingers, lingers, ['b2 http://b2:2380']]);
+    const withRemovedPeer = ['b2 http://b2:2380', 'c3 '];
+    expect(peerLists).toEqual([withRemovedPeer, withRemovedPeer, ['b2 http://b2:2380']]);
     expect(member.removed).toEqual(['c3']);
   });
 
@@ -121,11 +126,11 @@ describe('a write on a follower', () => {
     await member.follows();
     void member.server.backend.write(set('key'));
     await turns();
-    const first = member.take('propose');
+    const firstProposals = member.take('propose');
     member.storage.hold();
     await member.hears({ kind: 'heartbeat', from: 'c3', term: 6, readRound: 0, commit: 0 });
 
-    expect(first.map(({ to }) => to)).toEqual(['b2']);
+    expect(firstProposals.map(({ to }) => to)).toEqual(['b2']);
     expect(member.take('propose').map(({ to }) => to)).toEqual(['c3']);
   });
 
@@ -134,26 +139,30 @@ describe('a write on a follower', () => {
     await member.follows();
     void member.server.backend.write(set('key'));
     await turns();
-    const first = member.take('propose');
+    const firstProposals = member.take('propose');
     await member.down('c3');
-    const ofAnother = member.take('propose');
+    const afterOtherPeerDown = member.take('propose');
     await member.down('b2');
     await member.up('b2');
 
-    expect([first.length, ofAnother.length, member.take('propose').length]).toEqual([1, 0, 1]);
+    expect([
+      firstProposals.length,
+      afterOtherPeerDown.length,
+      member.take('propose').length,
+    ]).toEqual([1, 0, 1]);
   });
 
   it('is resent after two election timeouts, and a ReadIndex request after one', async () => {
     const member = new LoneMember();
     await member.follows();
-    const ask = async (): Promise<void> => {
+    const sendWriteAndRead = async (): Promise<void> => {
       void member.server.backend.write(set('key'));
       void member.server.backend.readBarrier();
       await turns();
     };
-    await ask();
+    await sendWriteAndRead();
     await member.clock.advance(1);
-    await ask();
+    await sendWriteAndRead();
     const writes: number[] = [];
     const reads: number[] = [];
     for (let ms = 1; ms < 2_200; ms += 1) {

@@ -5,14 +5,14 @@ import { decodeHostMessage, decodeMessage } from '../../src/peer/codec.js';
 import { codeOf } from '../support/code-of.js';
 
 it('decodes a random frame of any type or throws a coded error', () => {
-  const allowed = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];
+  const allowedCodes = ['E_PEER_FRAME', 'E_ENTRY_BLOCK', 'no error'];
   fc.assert(
     fc.property(fc.nat({ max: 40 }), fc.uint8Array({ maxLength: 80 }), (type, bytes) => {
       const payload = Buffer.from(bytes);
       const link = { from: 'a', to: 'b' };
 
-      expect(allowed).toContain(codeOf(() => decodeMessage(type, payload, link)));
-      expect(allowed).toContain(codeOf(() => decodeHostMessage(type, payload)));
+      expect(allowedCodes).toContain(codeOf(() => decodeMessage(type, payload, link)));
+      expect(allowedCodes).toContain(codeOf(() => decodeHostMessage(type, payload)));
     }),
     { numRuns: 1_000 },
   );

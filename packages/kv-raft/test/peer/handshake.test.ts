@@ -37,7 +37,7 @@ describe('an incoming handshake', () => {
     ['another recipient', { to: 'z' }, 'wrong-addressee', 'this is member a, not z'],
     ['another protocol', { protocol: 2 }, 'protocol', 'protocol version 2 is not supported'],
     ['a removed member', { from: 'gone' }, 'removed', 'member gone was removed from the cluster'],
-  ])('is rejected with a reason if it names %s', async (_what, hello, reason, message) => {
+  ])('is rejected with a reason if it names %s', async (_label, hello, reason, message) => {
     const a = await startPeer('a');
     a.transport.setRemoved(new Set(['gone']));
     const raw = await dialRaw(a.port);
@@ -97,26 +97,29 @@ describe('the clock check in an outgoing handshake', () => {
    * Responds to a hello after `delayMs`, with a wall time that is read halfway through the delay
    * and shifted by `offsetMs`. Returns the log lines.
    */
-  async function warnings(options: { lateMs: number; offMs: number }): Promise<readonly unknown[]> {
-    const { lateMs, offMs } = options;
+  async function collectWarnings(options: {
+    lateMs: number;
+    offMs: number;
+  }): Promise<readonly unknown[]> {
+    const { lateMs: delayMs, offMs: offsetMs } = options;
     const clock = new ManualClock({ wallTime: Date.parse('2026-01-01T00:00:00Z') });
     const a = await startPeer('a', { clock });
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
     const connection = await b.connection(0);
     await once(connection.socket, 'data');
-    clock.stepWallTime(lateMs / 2);
-    const seen = clock.wallTime() + offMs;
-    clock.stepWallTime(lateMs / 2);
-    connection.socket.write(helloAcceptedAt(seen));
+    clock.stepWallTime(delayMs / 2);
+    const peerWallTime = clock.wallTime() + offsetMs;
+    clock.stepWallTime(delayMs / 2);
+    connection.socket.write(helloAcceptedAt(peerWallTime));
     await a.events.until('up b');
     return a.log.lines.map(({ level, message, fields }) => [level, message, fields]);
   }
 
   it.each([0, 400, 60_000])(
     'does not warn when the clocks agree and the response takes %i ms',
-    async (lateMs) => {
-      expect(await warnings({ lateMs, offMs: 0 })).toEqual([]);
+    async (delayMs) => {
+      expect(await collectWarnings({ lateMs: delayMs, offMs: 0 })).toEqual([]);
     },
   );
 
@@ -126,8 +129,8 @@ describe('the clock check in an outgoing handshake', () => {
     [-900, undefined],
   ])(
     'warns only if the clocks differ by more than a second (%i ms)',
-    async (offMs, differenceMs) => {
-      expect(await warnings({ lateMs: 0, offMs })).toEqual(
+    async (offsetMs, differenceMs) => {
+      expect(await collectWarnings({ lateMs: 0, offMs: offsetMs })).toEqual(
         differenceMs === undefined ? [] : [['warn', warning, { peer: 'b', differenceMs }]],
       );
     },
@@ -169,21 +172,21 @@ describe('a peer with 800 ms of one-way latency', () => {
 
 describe('bytes that are not a valid hello', () => {
   const hello = helloBytes({});
-  const badSum = Buffer.from(hello);
-  badSum.writeUInt8(badSum.readUInt8(20) ^ 1, 20);
+  const badChecksum = Buffer.from(hello);
+  badChecksum.writeUInt8(badChecksum.readUInt8(20) ^ 1, 20);
   const oversize = Buffer.concat([magic, Buffer.from([0x7f, 0xff, 0xff, 0xff])]);
   const notJson = Buffer.concat([magic, frame(frameType.hello, Buffer.from('{"from":'))]);
   const badSnapshot = { term: 1, meta: { index: 'x', term: 1, voters: [] } };
 
   it.each([
     ['wrong magic bytes', Buffer.from([0, 1, 2, 3, 4, 5])],
-    ['a hello with a wrong checksum', badSum],
+    ['a hello with a wrong checksum', badChecksum],
     ['an oversized frame', oversize],
     ['a hello with invalid JSON', notJson],
     ['a hello without IDs', Buffer.concat([magic, frame(frameType.hello, Buffer.from('{}'))])],
     ['a frame of another type', Buffer.concat([magic, frame(frameType.ping)])],
     ['a snapshot with a non-numeric index', helloBytes({ snapshot: badSnapshot })],
-  ])('close the connection without a response or an event (%s)', async (_what, bytes) => {
+  ])('close the connection without a response or an event (%s)', async (_label, bytes) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
 
@@ -228,14 +231,14 @@ describe('bytes that are not a valid hello', () => {
 
 describe('a connected peer', () => {
   const append = frame(frameType.append, Buffer.from('not a message'));
-  const badSum = frame(frameType.readIndex, Buffer.alloc(8));
-  badSum.writeUInt8(badSum.readUInt8(7) ^ 1, 7);
+  const badChecksum = frame(frameType.readIndex, Buffer.alloc(8));
+  badChecksum.writeUInt8(badChecksum.readUInt8(7) ^ 1, 7);
 
   it.each([
-    ['a damaged frame', badSum, 'a frame is damaged: its checksum does not match'],
+    ['a damaged frame', badChecksum, 'a frame is damaged: its checksum does not match'],
     ['an oversized frame', Buffer.from([0x7f, 0, 0, 0, 0, 0, 0, 0, 0]), 'is not allowed'],
     ['a malformed message', append, 'a frame does not contain a well-formed message'],
-  ])('is disconnected, with no other effect, if it sends %s', async (_what, bytes, reason) => {
+  ])('is disconnected, with no other effect, if it sends %s', async (_label, bytes, reason) => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
     raw.socket.write(helloBytes({}));
@@ -283,34 +286,34 @@ describe('a connected peer', () => {
     const a = await startPeer('a');
     const b = await listenRaw();
     a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
-    const kept = await b.connection(0);
-    kept.socket.write(frame(frameType.helloAnswer, Buffer.from('{"ok":true,"gaveUp":7}')));
+    const current = await b.connection(0);
+    current.socket.write(frame(frameType.helloAnswer, Buffer.from('{"ok":true,"gaveUp":7}')));
     await a.events.until('up b');
 
-    const late = await dialRaw(a.port);
-    late.socket.write(helloBytes({ dial: 7 }));
+    const abandoned = await dialRaw(a.port);
+    abandoned.socket.write(helloBytes({ dial: 7 }));
 
-    expect(await late.answer()).toMatchObject({ ok: false, reason: 'simultaneous' });
+    expect(await abandoned.answer()).toMatchObject({ ok: false, reason: 'simultaneous' });
     expect(a.events.lines).toEqual(['up b']);
-    expect(kept.socket.destroyed).toBe(false);
+    expect(current.socket.destroyed).toBe(false);
   });
 
   it('is told which dial was abandoned in favor of its connection', async () => {
     const b = await startPeer('b');
     const a = await listenRaw();
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
-    const own = await a.connection(0);
-    const dial = await poll(() => /"dial":(\d+)/.exec(own.text)?.[1], {
+    const outgoing = await a.connection(0);
+    const dial = await poll(() => /"dial":(\d+)/.exec(outgoing.text)?.[1], {
       clock: systemClock,
       what: 'hello',
       timeoutMs: 5_000,
     });
 
-    const other = await dialRaw(b.port);
-    other.socket.write(helloBytes({ from: 'a', to: 'b' }));
+    const incoming = await dialRaw(b.port);
+    incoming.socket.write(helloBytes({ from: 'a', to: 'b' }));
 
-    expect(await other.answer()).toEqual({ ok: true, gaveUp: Number(dial) });
-    await own.closed;
+    expect(await incoming.answer()).toEqual({ ok: true, gaveUp: Number(dial) });
+    await outgoing.closed;
   });
 
   it('has its messages dropped once the send queue is full', async () => {
@@ -323,17 +326,17 @@ describe('a connected peer', () => {
 
     for (let i = 0; i < 100; i += 1) a.transport.sendHost('b', { kind: 'propose', commands });
 
-    const sent = a.transport.stats()[0]?.sentBytes ?? 0;
-    expect(sent).toBeGreaterThan(16 * 1024 * 1024);
-    expect(sent).toBeLessThan(48 * 1024 * 1024);
+    const sentBytes = a.transport.stats()[0]?.sentBytes ?? 0;
+    expect(sentBytes).toBeGreaterThan(16 * 1024 * 1024);
+    expect(sentBytes).toBeLessThan(48 * 1024 * 1024);
   });
 });
 
 it('close() closes all connections, including those that have sent nothing', async () => {
   const a = await startPeer('a');
   const silent = await dialRaw(a.port);
-  const begun = await dialRaw(a.port);
-  begun.socket.write(helloBytes({}));
+  const connected = await dialRaw(a.port);
+  connected.socket.write(helloBytes({}));
   await a.events.until('up b');
   // The silent connection has been accepted by now, because it was dialed first.
   await poll(() => (a.transport.connected('b') ? true : undefined), {
@@ -344,7 +347,7 @@ it('close() closes all connections, including those that have sent nothing', asy
 
   await a.transport.close();
 
-  await Promise.all([silent.closed, begun.closed]);
+  await Promise.all([silent.closed, connected.closed]);
   expect(a.transport.connected('b')).toBe(false);
 });
 
@@ -355,17 +358,17 @@ describe('a peer whose entry level is too low', () => {
 
   it('is accepted until a higher level is required, then rejected with upgrade instructions', async () => {
     const a = await startPeer('a', { level: 2 });
-    const before = await dialRaw(a.port);
-    before.socket.write(helloBytes({}));
+    const beforeUpgrade = await dialRaw(a.port);
+    beforeUpgrade.socket.write(helloBytes({}));
     await a.events.until('up b');
 
     a.transport.requireLevel(2);
 
-    await before.closed;
+    await beforeUpgrade.closed;
     await a.events.until('down b lost');
-    const after = await dialRaw(a.port);
-    after.socket.write(helloBytes({}));
-    expect(await after.answer()).toEqual({ ok: false, reason: 'protocol', message });
+    const outdated = await dialRaw(a.port);
+    outdated.socket.write(helloBytes({}));
+    expect(await outdated.answer()).toEqual({ ok: false, reason: 'protocol', message });
     const newer = await dialRaw(a.port);
     newer.socket.write(helloBytes({ level: 2 }));
     expect(await newer.answer()).toMatchObject({ ok: true, level: 2 });

@@ -19,21 +19,23 @@ it('reports a large message before it has arrived completely', async () => {
 });
 
 it('keeps the leader when only chunks of large messages arrive, in both directions', async () => {
-  const three = cluster();
-  const leader = await three.leader();
+  const cluster = cluster();
+  const leader = await cluster.leader();
   const { term } = leader.server.backend.raft;
-  const followers = await three.followers();
-  three.network.drops = () => true;
+  const followers = await cluster.followers();
+  cluster.network.drops = () => true;
 
   for (let ticks = 0; ticks < 50; ticks += 1) {
     for (const follower of followers) {
       follower.server.onPart(leader.id);
       leader.server.onPart(follower.id);
     }
-    await three.clock.advance(tickMs);
+    await cluster.clock.advance(tickMs);
     await turns(2);
   }
 
-  const seen = [...three.members.values()].map(({ server }) => server.backend.raft);
-  expect(seen.map((raft) => [raft.leaderId, raft.term])).toEqual(seen.map(() => [leader.id, term]));
+  const raftStates = [...cluster.members.values()].map(({ server }) => server.backend.raft);
+  expect(raftStates.map((raft) => [raft.leaderId, raft.term])).toEqual(
+    raftStates.map(() => [leader.id, term]),
+  );
 });

@@ -15,15 +15,15 @@ it('sends all frames of one event-loop iteration in a single write', async () =>
       done();
     },
   });
-  const nothing = (): void => undefined;
+  const noop = (): void => undefined;
   const link = new Link({
-    socket: Object.assign(socket, { setNoDelay: nothing }) as unknown as Socket,
+    socket: Object.assign(socket, { setNoDelay: noop }) as unknown as Socket,
     clock: systemClock,
     silenceMs: 60_000,
     pingMs: 60_000,
-    onFrame: nothing,
-    onPart: nothing,
-    onClose: nothing,
+    onFrame: noop,
+    onPart: noop,
+    onClose: noop,
   });
   onTestFinished(() => link.destroy('the test is over'));
 

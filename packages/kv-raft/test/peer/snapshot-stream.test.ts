@@ -10,7 +10,7 @@ import type { RealPeer } from '../support/real-peers.js';
 const meta = { index: 40, term: 2, voters: ['a', 'b'] };
 const message = { kind: 'snapshot', from: 'a', to: 'b', term: 3, meta } as const;
 
-async function pair(): Promise<readonly [RealPeer, RealPeer]> {
+async function startPair(): Promise<readonly [RealPeer, RealPeer]> {
   const peers = [await startPeer('a'), await startPeer('b')] as const;
   introduce(peers);
   await Promise.all([peers[0].events.until('up b'), peers[1].events.until('up a')]);
@@ -19,7 +19,7 @@ async function pair(): Promise<readonly [RealPeer, RealPeer]> {
 
 describe('sending a snapshot', () => {
   it('transfers a large snapshot intact, without leaking event listeners', async () => {
-    const [a, b] = await pair();
+    const [a, b] = await startPair();
     const warnings: string[] = [];
     const onWarning = (warning: Error): void => void warnings.push(warning.name);
     process.on('warning', onWarning);
@@ -39,7 +39,7 @@ describe('sending a snapshot', () => {
   });
 
   it('leaves no partial file if reading fails midway, and succeeds on a retry', async () => {
-    const [a, b] = await pair();
+    const [a, b] = await startPair();
     a.snapshots.files.set(40, [Buffer.from('one'), Buffer.from('two'), Buffer.from('three')]);
     let reads = 0;
     a.snapshots.beforeChunk = () => {
@@ -49,7 +49,7 @@ describe('sending a snapshot', () => {
 
     a.transport.send([message]);
     await a.events.until('snapshot to b failed');
-    await vanished(b);
+    await expectSnapshotAbandoned(b);
     expect(b.snapshots.files.size).toBe(0);
     expect(b.events.lines).not.toContain('snapshot 40 of term 3 from a');
 
@@ -59,21 +59,21 @@ describe('sending a snapshot', () => {
   });
 
   it('reports a failure if the receiver cannot store the snapshot', async () => {
-    const [a, b] = await pair();
+    const [a, b] = await startPair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
-    b.snapshots.beforeChunk = (what) => {
-      if (what === 'write') throw new Error('no space left for a snapshot');
+    b.snapshots.beforeChunk = (operation) => {
+      if (operation === 'write') throw new Error('no space left for a snapshot');
     };
 
     a.transport.send([message]);
     await a.events.until('snapshot to b failed');
 
-    await vanished(b);
+    await expectSnapshotAbandoned(b);
     expect(JSON.stringify(b.log.lines)).toContain('no space left for a snapshot');
   });
 
   it('fails a second concurrent transfer to the same peer', async () => {
-    const [a] = await pair();
+    const [a] = await startPair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
 
     a.transport.send([message, message]);
@@ -86,11 +86,11 @@ describe('sending a snapshot', () => {
   });
 
   it("tries each of the peer's URLs", async () => {
-    const [a, b] = await pair();
+    const [a, b] = await startPair();
     a.snapshots.files.set(40, [Buffer.from('one')]);
-    const nobody = await listenRaw();
-    const { url } = nobody;
-    nobody.stop();
+    const closedListener = await listenRaw();
+    const { url } = closedListener;
+    closedListener.stop();
     a.transport.setPeers([{ id: 'b', peerUrls: [url, b.url] }]);
 
     a.transport.send([message]);
@@ -126,7 +126,7 @@ describe('receiving a snapshot', () => {
     raw.socket.end();
     await raw.closed;
 
-    await vanished(a);
+    await expectSnapshotAbandoned(a);
     expect(a.snapshots.files.size).toBe(0);
     expect(a.events.lines).toEqual([]);
   });
@@ -134,13 +134,15 @@ describe('receiving a snapshot', () => {
   it('discards a snapshot with a corrupt chunk', async () => {
     const a = await startPeer('a');
     const raw = await dialRaw(a.port);
-    const bad = frame(frameType.snapshotChunk, Buffer.from('one'));
-    bad.writeUInt8(bad.readUInt8(10) ^ 1, 10);
+    const corruptChunk = frame(frameType.snapshotChunk, Buffer.from('one'));
+    corruptChunk.writeUInt8(corruptChunk.readUInt8(10) ^ 1, 10);
 
-    raw.socket.write(Buffer.concat([helloBytes(offer), bad, frame(frameType.snapshotEnd)]));
+    raw.socket.write(
+      Buffer.concat([helloBytes(offer), corruptChunk, frame(frameType.snapshotEnd)]),
+    );
     await raw.closed;
 
-    await vanished(a);
+    await expectSnapshotAbandoned(a);
     expect(a.snapshots.files.size).toBe(0);
   });
 
@@ -166,7 +168,7 @@ describe('receiving a snapshot', () => {
 });
 
 /** Waits until the peer has abandoned a partial snapshot, and checks that no writer is still open. */
-async function vanished(peer: RealPeer): Promise<void> {
+async function expectSnapshotAbandoned(peer: RealPeer): Promise<void> {
   await expect.poll(() => peer.snapshots.abandoned, { timeout: 10_000 }).toBeGreaterThan(0);
   expect(peer.snapshots.open).toBe(0);
 }

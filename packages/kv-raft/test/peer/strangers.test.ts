@@ -9,7 +9,7 @@ import { dialRaw, helloBytes } from '../support/raw-peer.js';
 import type { RawConnection } from '../support/raw-peer.js';
 import { startPeer } from '../support/real-peers.js';
 
-async function greet(port: number, from: string): Promise<RawConnection> {
+async function sendHello(port: number, from: string): Promise<RawConnection> {
   const raw = await dialRaw(port);
   raw.socket.write(helloBytes({ from }));
   return raw;
@@ -20,7 +20,7 @@ describe('peers with unknown IDs', () => {
     const a = await startPeer('a');
 
     for (let i = 0; i < 100; i += 1) {
-      const raw = await greet(a.port, `x${i}`);
+      const raw = await sendHello(a.port, `x${i}`);
       expect(await raw.answer()).toEqual({ ok: true });
       raw.socket.destroy();
       await a.events.until(`down x${i} lost`);
@@ -32,38 +32,41 @@ describe('peers with unknown IDs', () => {
   it('are limited to 32, which does not affect known members', async () => {
     const a = await startPeer('a');
     a.transport.setPeers([{ id: 'b', peerUrls: [] }]);
-    const strangers = [];
-    for (let i = 0; i < 32; i += 1) strangers.push(await greet(a.port, `x${i}`));
-    await Promise.all(strangers.map((one) => one.answer()));
+    const unknownPeers = [];
+    for (let i = 0; i < 32; i += 1) unknownPeers.push(await sendHello(a.port, `x${i}`));
+    await Promise.all(unknownPeers.map((connection) => connection.answer()));
 
-    const refused = await greet(a.port, 'one-more');
-    const member = await greet(a.port, 'b');
-    const again = await greet(a.port, 'x7');
+    const rejected = await sendHello(a.port, 'one-more');
+    const member = await sendHello(a.port, 'b');
+    const reconnected = await sendHello(a.port, 'x7');
 
-    expect(await refused.answer()).toEqual({
+    expect(await rejected.answer()).toEqual({
       ok: false,
       reason: 'crowded',
       message: '32 unknown members are already connected',
     });
-    expect([await member.answer(), await again.answer()]).toEqual([{ ok: true }, { ok: true }]);
-    strangers[0]!.socket.destroy();
+    expect([await member.answer(), await reconnected.answer()]).toEqual([
+      { ok: true },
+      { ok: true },
+    ]);
+    unknownPeers[0]!.socket.destroy();
     await a.events.until('down x0 lost');
-    expect(await (await greet(a.port, 'one-more')).answer()).toEqual({ ok: true });
+    expect(await (await sendHello(a.port, 'one-more')).answer()).toEqual({ ok: true });
   });
 });
 
 describe('idle connections', () => {
   it('are evicted, to keep file descriptors free for the log and for members', async () => {
     const a = await startPeer('a');
-    const member = await greet(a.port, 'b');
+    const member = await sendHello(a.port, 'b');
     await a.events.until('up b');
     const silent = await Promise.all(Array.from({ length: 150 }, () => dialRaw(a.port)));
 
     // The limit of 100 leaves room for 99 besides the member.
     await Promise.all(silent.slice(0, 51).map(({ closed }) => closed));
-    const another = await greet(a.port, 'c');
+    const secondMember = await sendHello(a.port, 'c');
 
-    expect(await another.answer()).toEqual({ ok: true });
+    expect(await secondMember.answer()).toEqual({ ok: true });
     expect(silent.filter(({ socket }) => !socket.destroyed).length).toBeLessThanOrEqual(99);
     expect([member.socket.destroyed, a.transport.connected('b')]).toEqual([false, true]);
   });
@@ -76,15 +79,15 @@ describe('HTTP on the peer port', () => {
     const slow = await dialRaw(a.port);
     slow.socket.write('GET /members HT');
     const idle = await dialRaw(a.port);
-    const quick = exchange(a.url, { method: 'GET', path: '/members' });
-    expect((await quick).status).toBe(404);
+    const fastRequest = exchange(a.url, { method: 'GET', path: '/members' });
+    expect((await fastRequest).status).toBe(404);
 
     await clock.advance(9_999);
     slow.socket.write('T');
-    const openUntilThen = [slow, idle].map(({ socket }) => socket.destroyed);
+    const destroyedBeforeTimeout = [slow, idle].map(({ socket }) => socket.destroyed);
     await clock.advance(1);
 
-    expect(openUntilThen).toEqual([false, false]);
+    expect(destroyedBeforeTimeout).toEqual([false, false]);
     await Promise.all([slow.closed, idle.closed]);
   });
 
@@ -104,7 +107,7 @@ describe('HTTP on the peer port', () => {
     raw.socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
     await raw.closed;
 
-    const member = await greet(a.port, 'b');
+    const member = await sendHello(a.port, 'b');
 
     expect(await member.answer()).toEqual({ ok: true });
     await poll(() => (a.transport.connected('b') ? true : undefined), {

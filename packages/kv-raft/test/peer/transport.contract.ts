@@ -38,9 +38,9 @@ const hostMessages: readonly HostMessage[] = [
   { kind: 'readIndexAnswer', round: 5, index: undefined },
 ];
 
-export function describeTransport(name: string, make: MakeTransports): void {
-  async function pair(): Promise<readonly [ContractPeer, ContractPeer]> {
-    const [a, b] = await make(['a', 'b']);
+export function describeTransport(name: string, makeTransports: MakeTransports): void {
+  async function startPair(): Promise<readonly [ContractPeer, ContractPeer]> {
+    const [a, b] = await makeTransports(['a', 'b']);
     if (a === undefined || b === undefined) throw new Error('expected two transports');
     onTestFinished(async () => {
       await Promise.all([a.transport.close(), b.transport.close()]);
@@ -51,7 +51,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
 
   describe(`transport: ${name}`, () => {
     it('connects peers and reports each connection once', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       expect(a.transport.connected('b')).toBe(true);
       expect(b.transport.connected('a')).toBe(true);
@@ -60,7 +60,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('delivers every kind of Raft message unaltered and in order', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       a.transport.send(messages);
       await b.events.until('message timeoutNow from a');
@@ -69,7 +69,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('delivers every kind of host message unaltered and in order', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       for (const message of hostMessages) a.transport.sendHost('b', message);
       await b.events.until('host readIndexAnswer from a', 2);
@@ -78,7 +78,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('drops messages to an unreachable member', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       a.transport.send([{ kind: 'timeoutNow', from: 'a', to: 'nobody', term: 1 }]);
       a.transport.sendHost('nobody', { kind: 'readIndex', round: 1 });
@@ -90,7 +90,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('transfers a snapshot and notifies both sides', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
       const meta = { index: 40, term: 2, voters: ['a', 'b'] };
       a.snapshots.files.set(40, [Buffer.from('state '), Buffer.alloc(0), Buffer.from('of forty')]);
 
@@ -102,7 +102,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('reports a snapshot to an unreachable member as failed', async () => {
-      const [a] = await pair();
+      const [a] = await startPair();
       const meta = { index: 40, term: 2, voters: ['a'] };
 
       a.transport.send([{ kind: 'snapshot', from: 'a', to: 'nobody', term: 3, meta }]);
@@ -111,7 +111,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('closes the connection to a member that is no longer a peer', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       a.transport.setPeers([]);
       // Check immediately, because b still redials, and may be accepted as an unknown peer.
@@ -122,7 +122,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('delivers messages that were sent just before close', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       a.transport.send([{ kind: 'timeoutNow', ...link }]);
       await a.transport.close();
@@ -132,7 +132,7 @@ export function describeTransport(name: string, make: MakeTransports): void {
     });
 
     it('disconnects its peers on close, and receives nothing afterward', async () => {
-      const [a, b] = await pair();
+      const [a, b] = await startPair();
 
       await a.transport.close();
       await b.events.until('down a lost');

@@ -12,12 +12,12 @@ import { settled, temporaryDirectory } from '../support/member.js';
 import { ownEtcdctl, run } from '../support/programs.js';
 import type { Ran } from '../support/programs.js';
 
-function backup(...words: string[]): Promise<Ran> {
-  return etcdctl('http://127.0.0.1:1', 'backup', ...words);
+function runEtcdctlBackup(...args: string[]): Promise<Ran> {
+  return etcdctl('http://127.0.0.1:1', 'backup', ...args);
 }
 
-function etcdctl(endpoints: string, ...words: string[]): Promise<Ran> {
-  return run(ownEtcdctl, words, { ETCDCTL_ENDPOINTS: endpoints });
+function etcdctl(endpoints: string, ...args: string[]): Promise<Ran> {
+  return run(ownEtcdctl, args, { ETCDCTL_ENDPOINTS: endpoints });
 }
 
 it('backs up a running member with etcdctl, without disturbing it', async () => {
@@ -26,50 +26,67 @@ it('backs up a running member with etcdctl, without disturbing it', async () => 
   await using etcd2 = spawnEtcd2(plan!.words);
   await settled(plan!.url);
   await form(plan!.url, 'PUT', '/v2/keys/kept', 'value=safe');
-  const to = join(directory.path, 'copy');
+  const backupDir = join(directory.path, 'copy');
 
-  const ran = await backup('--data-dir', join(directory.path, 'one'), '--backup-dir', to);
-  const written = await form(plan!.url, 'PUT', '/v2/keys/later', 'value=1');
-  const read = await get(plan!.url, '/v2/keys/kept?quorum=true');
+  const result = await runEtcdctlBackup(
+    '--data-dir',
+    join(directory.path, 'one'),
+    '--backup-dir',
+    backupDir,
+  );
+  const putResponse = await form(plan!.url, 'PUT', '/v2/keys/later', 'value=1');
+  const getResponse = await get(plan!.url, '/v2/keys/kept?quorum=true');
 
-  expect([ran.code, ran.stdout]).toEqual([0, '']);
-  expect(ran.stderr).toContain('"msg":"backed up"');
-  expect([written.status, read.status, etcd2.child.exitCode]).toEqual([201, 200, null]);
-  const options = { dataDir: to, clock: systemClock, logger: silentLogger, pid: process.pid };
+  expect([result.code, result.stdout]).toEqual([0, '']);
+  expect(result.stderr).toContain('"msg":"backed up"');
+  expect([putResponse.status, getResponse.status, etcd2.child.exitCode]).toEqual([201, 200, null]);
+  const options = {
+    dataDir: backupDir,
+    clock: systemClock,
+    logger: silentLogger,
+    pid: process.pid,
+  };
   const lock = lockDataDir(options);
-  const copy = await openMember(options, () => lock.release());
-  await copy.storage.close();
-  const bytes = copy.recovered.entries.map(({ data }) => Buffer.from(data).toString('latin1'));
-  expect(bytes.filter((text) => text.includes('/1/kept'))).toHaveLength(1);
-  expect(bytes.filter((text) => text.includes('/1/later'))).toEqual([]);
+  const opened = await openMember(options, () => lock.release());
+  await opened.storage.close();
+  const entryTexts = opened.recovered.entries.map(({ data }) =>
+    Buffer.from(data).toString('latin1'),
+  );
+  expect(entryTexts.filter((text) => text.includes('/1/kept'))).toHaveLength(1);
+  expect(entryTexts.filter((text) => text.includes('/1/later'))).toEqual([]);
 });
 
 describe('a backup of one of three members', () => {
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-  const copyOf = (name: string): string => join(directory.path, `copy-${name}`);
-  const before: string[] = [];
+  const backupDirOf = (name: string): string => join(directory.path, `copy-${name}`);
+  const originalIds: string[] = [];
 
   beforeAll(async () => {
     directory = await temporaryDirectory();
     const plan = await planCluster(directory.path, ['log', 'snapshot', 'third']);
-    const often = ['--snapshot-count', '5'];
-    const members = plan.map(({ name, words }) =>
-      spawnEtcd2([...words, ...(name === 'snapshot' ? often : [])]),
+    const frequentSnapshotArgs = ['--snapshot-count', '5'];
+    const members = plan.map(({ name, words: args }) =>
+      spawnEtcd2([...args, ...(name === 'snapshot' ? frequentSnapshotArgs : [])]),
     );
     const { url } = plan[0]!;
     try {
       await Promise.all(plan.map((member) => settled(member.url)));
-      before.push(...(await memberIds(url)));
+      originalIds.push(...(await listMemberIds(url)));
       for (let i = 0; i < 20; i += 1) await form(url, 'PUT', `/v2/keys/k${i}`, 'value=v');
       for (const [i, name] of ['log', 'snapshot'].entries()) {
         // Applied entries may not all be on disk until the member has stopped.
         await get(plan[i]!.url, '/v2/keys/k19?quorum=true');
         members[i]!.child.kill('SIGTERM');
         await members[i]!.ended();
-        await backup('--data-dir', join(directory.path, name), '--backup-dir', copyOf(name));
+        await runEtcdctlBackup(
+          '--data-dir',
+          join(directory.path, name),
+          '--backup-dir',
+          backupDirOf(name),
+        );
       }
     } finally {
-      for (const one of members) await one[Symbol.asyncDispose]();
+      for (const member of members) await member[Symbol.asyncDispose]();
     }
   });
   afterAll(() => directory[Symbol.asyncDispose]());
@@ -80,40 +97,55 @@ describe('a backup of one of three members', () => {
   ])(
     'restores from its %s as a single-member cluster that can then add members',
     async (name, snapshotCount) => {
-      const snapshots = await readdir(join(copyOf(name), 'member', 'snap'));
-      const [fresh, second] = await planCluster(directory.path, [`copy-${name}`, `new-${name}`]);
-      const words = fresh!.words.slice(0, -2);
-      await using restored = spawnEtcd2([...words, '--force-new-cluster']);
+      const snapshots = await readdir(join(backupDirOf(name), 'member', 'snap'));
+      const [restoredPlan, joinerPlan] = await planCluster(directory.path, [
+        `copy-${name}`,
+        `new-${name}`,
+      ]);
+      const args = restoredPlan!.words.slice(0, -2);
+      await using restored = spawnEtcd2([...args, '--force-new-cluster']);
       await restored.logged('ready to serve');
-      await settled(fresh!.url);
-      const keys = parsed(await get(fresh!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
-      const [id = '', ...others] = await memberIds(fresh!.url);
-      const moved = await etcdctl(fresh!.url, 'member', 'update', id, fresh!.peerUrl);
-      const added = await etcdctl(fresh!.url, 'member', 'add', second!.name, second!.peerUrl);
-      const cluster = /ETCD_INITIAL_CLUSTER="([^"]+)"/.exec(added.stdout)?.[1] ?? '';
-      await using joined = spawnEtcd2([
-        ...second!.words.slice(0, -2),
+      await settled(restoredPlan!.url);
+      const keys = parsed(await get(restoredPlan!.url, '/v2/keys?quorum=true')).node?.nodes ?? [];
+      const [id = '', ...otherIds] = await listMemberIds(restoredPlan!.url);
+      const updateResult = await etcdctl(
+        restoredPlan!.url,
+        'member',
+        'update',
+        id,
+        restoredPlan!.peerUrl,
+      );
+      const addResult = await etcdctl(
+        restoredPlan!.url,
+        'member',
+        'add',
+        joinerPlan!.name,
+        joinerPlan!.peerUrl,
+      );
+      const cluster = /ETCD_INITIAL_CLUSTER="([^"]+)"/.exec(addResult.stdout)?.[1] ?? '';
+      await using joiner = spawnEtcd2([
+        ...joinerPlan!.words.slice(0, -2),
         '--initial-cluster',
         cluster,
         '--initial-cluster-state',
         'existing',
       ]);
-      await joined.logged('ready to serve');
-      const late = await get(second!.url, '/v2/keys/k7?quorum=true');
+      await joiner.logged('ready to serve');
+      const readOnJoiner = await get(joinerPlan!.url, '/v2/keys/k7?quorum=true');
 
       expect(snapshots).toHaveLength(snapshotCount);
       expect(keys.map(({ key }) => key).sort()).toEqual(
         Array.from({ length: 20 }, (_, i) => `/k${i}`).sort(),
       );
-      expect([others, before.includes(id)]).toEqual([[], false]);
-      expect(moved.stdout).toBe(`Updated member with ID ${id} in cluster\n`);
-      expect(late.status).toBe(200);
+      expect([otherIds, originalIds.includes(id)]).toEqual([[], false]);
+      expect(updateResult.stdout).toBe(`Updated member with ID ${id} in cluster\n`);
+      expect(readOnJoiner.status).toBe(200);
     },
     120_000,
   );
 });
 
-async function memberIds(url: string): Promise<string[]> {
+async function listMemberIds(url: string): Promise<string[]> {
   return (await membersOf(url)).map(({ id }) => id);
 }
 
@@ -124,10 +156,10 @@ it.each([
     ['--data-dir', '/nowhere', '--backup-dir', '/tmp/never'],
     'cannot back up /nowhere: it contains no member',
   ],
-])('exits with 1 and explains the problem for etcd2 backup %j', async (words, message) => {
+])('exits with 1 and explains the problem for etcd2 backup %j', async (args, message) => {
   let stderr = '';
 
-  const code = await runBackup(words, (text) => (stderr += text));
+  const code = await runBackup(args, (text) => (stderr += text));
 
   expect(code).toBe(1);
   expect(stderr).toContain(message);
@@ -135,13 +167,13 @@ it.each([
 
 it('exits with 2 and prints the usage when etcd2 backup gets an invalid argument', async () => {
   await using etcd2 = spawnEtcd2(['backup', '--data', '/d']);
-  let extra = '';
+  let extraArgStderr = '';
 
   expect(await etcd2.ended()).toBe(2);
-  expect(await runBackup(['now'], (text) => (extra += text))).toBe(2);
+  expect(await runBackup(['now'], (text) => (extraArgStderr += text))).toBe(2);
   expect(etcd2.stderr()).toBe(
     'flag provided but not defined: -data\nusage: etcd2 backup --data-dir DIR --wal-dir DIR ' +
       '--backup-dir DIR --backup-wal-dir DIR\n',
   );
-  expect(extra).toContain('unexpected argument now\n');
+  expect(extraArgStderr).toContain('unexpected argument now\n');
 });

@@ -11,52 +11,56 @@ import { ownEtcdctl, run } from '../support/programs.js';
 
 it('serves a real etcd’s data from a sibling directory, and backs it up with etcdctl', async () => {
   await using directory = await temporaryDirectory();
-  const [plan, other] = await planCluster(directory.path, ['one', 'two']);
+  const [plan, restorePlan] = await planCluster(directory.path, ['one', 'two']);
   const dataDir = join(directory.path, 'one');
   const before = layFixture(dataDir);
   await using etcd2 = spawnEtcd2(plan!.words);
   await settled(plan!.url);
 
-  const line = await etcd2.logged('imported the keys, users and roles of a real etcd 3.4');
+  const importLog = await etcd2.logged('imported the keys, users and roles of a real etcd 3.4');
   const after = await served(plan!.url);
-  const words = ['backup', '--data-dir', dataDir, '--backup-dir', join(directory.path, 'two')];
-  expect(await run(ownEtcdctl, words)).toMatchObject({ code: 0 });
-  await using copy = spawnEtcd2([...other!.words, '--force-new-cluster']);
-  await settled(other!.url);
-  const copied = await served(other!.url);
+  const args = ['backup', '--data-dir', dataDir, '--backup-dir', join(directory.path, 'two')];
+  expect(await run(ownEtcdctl, args)).toMatchObject({ code: 0 });
+  await using restored = spawnEtcd2([...restorePlan!.words, '--force-new-cluster']);
+  await settled(restorePlan!.url);
+  const restoredData = await served(restorePlan!.url);
 
-  expect(line.msg).toContain(`${dataDir}.corral`);
+  expect(importLog.msg).toContain(`${dataDir}.corral`);
   expect(after.tree).toEqual(before.tree);
-  expect(copied.tree).toEqual(before.tree);
-  expect(copy.child.exitCode).toBeNull();
+  expect(restoredData.tree).toEqual(before.tree);
+  expect(restored.child.exitCode).toBeNull();
 });
 
 it('logs a removed member’s imported directories, not those of the real etcd', async () => {
   await using directory = await temporaryDirectory();
-  const [one, two] = await planCluster(directory.path, ['one', 'two']);
+  const [firstPlan, secondPlan] = await planCluster(directory.path, ['one', 'two']);
   const [dataDir, walDir] = [join(directory.path, 'one'), join(directory.path, 'log')];
   const writer = new EtcdLogWriter({ memberId: 1n, version: 3 });
-  writer.entries([{ type: 1, data: memberChange(0, 1n, one!.peerUrl) }]);
+  writer.entries([{ type: 1, data: memberChange(0, 1n, firstPlan!.peerUrl) }]);
   writer.write(dataDir);
   renameSync(join(dataDir, 'member', 'wal'), walDir);
-  await using removed = spawnEtcd2([...one!.words, '-wal-dir', walDir]);
-  await removed.logged('published');
-  const [member] = await membersOf(one!.url);
+  await using removedMember = spawnEtcd2([...firstPlan!.words, '-wal-dir', walDir]);
+  await removedMember.logged('published');
+  const [member] = await membersOf(firstPlan!.url);
   const headers = { 'Content-Type': 'application/json' };
-  const body = JSON.stringify({ peerURLs: [two!.peerUrl] });
-  await exchange(one!.url, { method: 'POST', path: '/v2/members', headers, body });
-  await using other = spawnEtcd2([...two!.words, '-initial-cluster-state', 'existing']);
-  await other.logged('published');
+  const body = JSON.stringify({ peerURLs: [secondPlan!.peerUrl] });
+  await exchange(firstPlan!.url, { method: 'POST', path: '/v2/members', headers, body });
+  await using secondMember = spawnEtcd2([
+    ...secondPlan!.words,
+    '-initial-cluster-state',
+    'existing',
+  ]);
+  await secondMember.logged('published');
 
-  const removal = { method: 'DELETE', path: `/v2/members/${member!.id}` };
-  const answer = await exchange(two!.url, removal);
+  const removeRequest = { method: 'DELETE', path: `/v2/members/${member!.id}` };
+  const response = await exchange(secondPlan!.url, removeRequest);
 
-  expect([answer.status, answer.body]).toEqual([204, '']);
-  expect(await removed.logged('the data-dir used by this member')).toMatchObject({
+  expect([response.status, response.body]).toEqual([204, '']);
+  expect(await removedMember.logged('the data-dir used by this member')).toMatchObject({
     dataDir: `${dataDir}.corral`,
     walDir: `${walDir}.corral`,
   });
-  await removed.logged(
+  await removedMember.logged(
     `use a different data-dir for a new member: ${dataDir} contains the data of`,
   );
 });

@@ -12,39 +12,39 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
-const etcd = (...words: readonly string[]): Etcd2 => spawnEtcd2(words, {}, program);
+const spawnEtcd = (...args: readonly string[]): Etcd2 => spawnEtcd2(args, {}, program);
 
 describe('etcd with a configuration file', () => {
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-  let running: Etcd2;
+  let server: Etcd2;
   let url: string;
-  let figures: string;
+  let metricsUrl: string;
 
   beforeAll(async () => {
     directory = await temporaryDirectory();
-    const [client = 0, peer = 0, metrics = 0] = await freePorts(3);
-    url = `http://127.0.0.1:${client}`;
-    figures = `http://127.0.0.1:${metrics}`;
+    const [clientPort = 0, peerPort = 0, metricsPort = 0] = await freePorts(3);
+    url = `http://127.0.0.1:${clientPort}`;
+    metricsUrl = `http://127.0.0.1:${metricsPort}`;
     const file = join(directory.path, 'etcd.yml');
     const settings = [
       'name: one',
       `data-dir: ${join(directory.path, 'data')}`,
       `listen-client-urls: ${url}`,
       `advertise-client-urls: ${url}`,
-      `listen-peer-urls: http://127.0.0.1:${peer}`,
-      `initial-advertise-peer-urls: http://127.0.0.1:${peer}`,
-      `listen-metrics-urls: ${figures}`,
+      `listen-peer-urls: http://127.0.0.1:${peerPort}`,
+      `initial-advertise-peer-urls: http://127.0.0.1:${peerPort}`,
+      `listen-metrics-urls: ${metricsUrl}`,
       'metrics: extensive',
       'max-txn-ops: 1',
       'max-request-bytes: 1000',
     ];
     writeFileSync(file, `${settings.join('\n')}\n`);
-    running = etcd('--config-file', file);
-    await running.logged('enabled capabilities for version 3.6');
+    server = spawnEtcd('--config-file', file);
+    await server.logged('enabled capabilities for version 3.6');
   });
 
   afterAll(async () => {
-    await running[Symbol.asyncDispose]();
+    await server[Symbol.asyncDispose]();
     await directory[Symbol.asyncDispose]();
   });
 
@@ -75,41 +75,42 @@ describe('etcd with a configuration file', () => {
     await client.call('leaseRevoke', { id: 5n }).catch(() => undefined);
 
     const checks = ['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'];
-    const all = checks.map((name) => `[+]${name} ok\n`).join('');
+    const verboseChecks = checks.map((name) => `[+]${name} ok\n`).join('');
     expect((await get(url, '/health')).body).toBe('{"health":"true","reason":""}');
-    expect((await get(figures, '/health?serializable=true')).status).toBe(200);
-    const alive = await get(figures, '/livez');
-    expect([alive.body, alive.headers['x-content-type-options']]).toEqual(['ok\n', 'nosniff']);
-    const head = await exchange(figures, { method: 'HEAD', path: '/livez' });
-    expect([head.status, head.headers['allow']]).toEqual([405, 'GET']);
-    expect((await get(figures, '/readyz?verbose')).body).toBe(`${all}ok\n`);
-    expect((await get(figures, '/readyz/none')).status).toBe(404);
-    expect((await get(figures, '/version')).status).toBe(404);
-    const lines = (await get(figures, '/metrics')).body.split('\n');
-    const revoke = 'grpc_method="LeaseRevoke",grpc_service="etcdserverpb.Lease",grpc_type="unary"';
-    expect(lines).toContain(`grpc_server_handled_total{grpc_code="NotFound",${revoke}} 1`);
+    expect((await get(metricsUrl, '/health?serializable=true')).status).toBe(200);
+    const livez = await get(metricsUrl, '/livez');
+    expect([livez.body, livez.headers['x-content-type-options']]).toEqual(['ok\n', 'nosniff']);
+    const headResponse = await exchange(metricsUrl, { method: 'HEAD', path: '/livez' });
+    expect([headResponse.status, headResponse.headers['allow']]).toEqual([405, 'GET']);
+    expect((await get(metricsUrl, '/readyz?verbose')).body).toBe(`${verboseChecks}ok\n`);
+    expect((await get(metricsUrl, '/readyz/none')).status).toBe(404);
+    expect((await get(metricsUrl, '/version')).status).toBe(404);
+    const lines = (await get(metricsUrl, '/metrics')).body.split('\n');
+    const revokeLabels =
+      'grpc_method="LeaseRevoke",grpc_service="etcdserverpb.Lease",grpc_type="unary"';
+    expect(lines).toContain(`grpc_server_handled_total{grpc_code="NotFound",${revokeLabels}} 1`);
     expect(lines).toContain('etcd_server_quota_backend_bytes 2147483648');
-    const told = lines.flatMap((line) => /^# TYPE (\S+)/.exec(line)?.[1] ?? []);
-    const listed = ['metric-names', 'metric-names-v3'].flatMap((name) =>
+    const exportedNames = lines.flatMap((line) => /^# TYPE (\S+)/.exec(line)?.[1] ?? []);
+    const expectedNames = ['metric-names', 'metric-names-v3'].flatMap((name) =>
       readFileSync(join(import.meta.dirname, `../${name}.txt`), 'utf8').match(/^\w+$/gm),
     );
-    expect(told.sort()).toEqual(listed.sort());
+    expect(exportedNames.sort()).toEqual(expectedNames.sort());
   });
 });
 
 describe('etcd startup errors', () => {
-  const text = '# A comment\nname: one\nbcrypt-cost: 99\n';
+  const yaml = '# A comment\nname: one\nbcrypt-cost: 99\n';
   it.each([
-    ['UTF-16LE', Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['UTF-16BE', Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-    ['CR line endings', Buffer.from(text.replaceAll('\n', '\r'))],
-  ])('parses a configuration file with %s up to its last setting', async (_how, bytes) => {
+    ['UTF-16LE', Buffer.from(`\uFEFF${yaml}`, 'utf16le')],
+    ['UTF-16BE', Buffer.from(`\uFEFF${yaml}`, 'utf16le').swap16()],
+    ['CR line endings', Buffer.from(yaml.replaceAll('\n', '\r'))],
+  ])('parses a configuration file with %s up to its last setting', async (_scenario, bytes) => {
     const file = join(temporaryFolder(), 'etcd.yml');
     writeFileSync(file, bytes);
-    await using failed = etcd('--config-file', file);
+    await using server = spawnEtcd('--config-file', file);
 
-    expect(await failed.ended()).toBe(1);
-    expect(failed.stderr()).toContain('-bcrypt-cost=99 is invalid');
+    expect(await server.ended()).toBe(1);
+    expect(server.stderr()).toContain('-bcrypt-cost=99 is invalid');
   });
 
   it.each([
@@ -122,10 +123,10 @@ describe('etcd startup errors', () => {
     [['--config-file=/dev/zero'], 1, 'file /dev/zero: larger than the limit of 1 MiB'],
     [['--log-outputs=/none/log'], 1, 'cannot open the log file in -log-outputs: ENOENT'],
     [['--client-crl-file=/c'], 1, '-client-crl-file=/c is not supported: '],
-  ])('exits with an explanation for %j', async (words, code, message) => {
-    await using failed = etcd(...words);
+  ])('exits with an explanation for %j', async (args, code, message) => {
+    await using server = spawnEtcd(...args);
 
-    expect(await failed.ended()).toBe(code);
-    expect(failed.stderr()).toContain(message);
+    expect(await server.ended()).toBe(code);
+    expect(server.stderr()).toContain(message);
   });
 });

@@ -33,14 +33,14 @@ describe('etcd2 startup errors', () => {
 
   it('exits with 1 and suggests a fix if the file descriptor limit is too low (E_DESCRIPTORS)', async () => {
     await using directory = await temporaryDirectory();
-    const words = [process.execPath, etcd2Bin, ...singleMemberWords(directory.path)];
+    const args = [process.execPath, etcd2Bin, ...singleMemberWords(directory.path)];
 
-    const ran = spawnSync('sh', ['-c', 'ulimit -n 150; exec "$@"', 'sh', ...words], {
+    const result = spawnSync('sh', ['-c', 'ulimit -n 150; exec "$@"', 'sh', ...args], {
       encoding: 'utf8',
     });
 
-    expect(ran.status).toBe(1);
-    expect(ran.stderr).toContain(
+    expect(result.status).toBe(1);
+    expect(result.stderr).toContain(
       'file descriptor limit[150] of etcd process is too low, and should be set higher than 150 to ' +
         'ensure internal usage: raise it with \\"ulimit -n\\"',
     );
@@ -48,14 +48,14 @@ describe('etcd2 startup errors', () => {
 
   it('exits with 1, naming the address and a fix, if a port is in use', async () => {
     await using directory = await temporaryDirectory();
-    const holder = createServer().listen(0, '127.0.0.1');
-    await once(holder, 'listening');
-    const { port } = holder.address() as AddressInfo;
-    const words = singleMemberWords(directory.path);
-    await using etcd2 = spawnEtcd2([...words, '-listen-peer-urls', `http://127.0.0.1:${port}`]);
+    const portHolder = createServer().listen(0, '127.0.0.1');
+    await once(portHolder, 'listening');
+    const { port } = portHolder.address() as AddressInfo;
+    const args = singleMemberWords(directory.path);
+    await using etcd2 = spawnEtcd2([...args, '-listen-peer-urls', `http://127.0.0.1:${port}`]);
 
     const code = await etcd2.ended();
-    holder.close();
+    portHolder.close();
 
     expect(code).toBe(1);
     expect(etcd2.log().at(-1)).toMatchObject({
@@ -71,16 +71,16 @@ describe('etcd2 startup errors', () => {
     const [plan] = await planCluster(directory.path, ['first']);
     await using first = spawnEtcd2(plan!.words);
     await settled(plan!.url);
-    const token = `${plan!.url}/v2/keys/T`;
+    const tokenUrl = `${plan!.url}/v2/keys/T`;
     await form(plan!.url, 'PUT', '/v2/keys/T/_config/size', 'value=1');
     await form(plan!.url, 'PUT', '/v2/keys/T/1', `value=first=${plan!.peerUrl}`);
-    const words = (name: string, fallback: string): string[] => [
+    const memberArgs = (name: string, fallback: string): string[] => [
       '-name',
       name,
       '-data-dir',
       join(directory.path, name),
       '-discovery',
-      token,
+      tokenUrl,
       '-discovery-fallback',
       fallback,
       '-listen-peer-urls',
@@ -93,27 +93,27 @@ describe('etcd2 startup errors', () => {
       'http://127.0.0.1:9',
     ];
 
-    await using refused = spawnEtcd2(words('refused', 'exit'));
-    const code = await refused.ended();
-    await using proxy = spawnEtcd2(words('fallback', 'proxy'));
-    const ready = (await proxy.logged('proxy: listening')) as { readonly urls?: string[] };
-    const through = await get(ready.urls![0]!, '/v2/keys/T/1');
+    await using rejected = spawnEtcd2(memberArgs('refused', 'exit'));
+    const code = await rejected.ended();
+    await using proxy = spawnEtcd2(memberArgs('fallback', 'proxy'));
+    const listeningLog = (await proxy.logged('proxy: listening')) as { readonly urls?: string[] };
+    const proxiedResponse = await get(listeningLog.urls![0]!, '/v2/keys/T/1');
 
     expect(code).toBe(1);
-    expect(refused.log().at(-1)?.msg).toContain('discovery: cluster is full');
+    expect(rejected.log().at(-1)?.msg).toContain('discovery: cluster is full');
     expect(proxy.log().map((line) => line.msg)).toContain(
       'discovery cluster full, falling back to proxy',
     );
-    expect(parsed(through).node?.value).toBe(`first=${plan!.peerUrl}`);
+    expect(parsed(proxiedResponse).node?.value).toBe(`first=${plan!.peerUrl}`);
     expect(first.child.exitCode).toBeNull();
   });
 
   it('exits with 1 if another process uses the data directory, which keeps running', async () => {
     await using directory = await temporaryDirectory();
-    const words = singleMemberWords(directory.path);
-    await using first = spawnEtcd2(words);
+    const args = singleMemberWords(directory.path);
+    await using first = spawnEtcd2(args);
     await first.logged('ready to serve');
-    await using second = spawnEtcd2(words);
+    await using second = spawnEtcd2(args);
 
     expect(await second.ended()).toBe(1);
     expect(second.log().at(-1)?.msg).toContain(directory.path);
@@ -125,7 +125,7 @@ describe('etcd2 shutdown', () => {
   it('shuts down cleanly on SIGTERM and SIGINT, dies from the signal, and keeps its data', async () => {
     await using directory = await temporaryDirectory();
     const [plan] = await planCluster(directory.path, ['one']);
-    const signals = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;
+    const signalNames = { SIGTERM: 'terminated', SIGINT: 'interrupt' } as const;
     for (const signal of ['SIGTERM', 'SIGINT'] as const) {
       await using etcd2 = spawnEtcd2(plan!.words);
       await settled(plan!.url);
@@ -135,11 +135,11 @@ describe('etcd2 shutdown', () => {
 
       expect(await etcd2.ended()).toBe(signal);
       expect(etcd2.log().map((line) => line.msg)).toContain(
-        `received ${signals[signal]} signal, shutting down...`,
+        `received ${signalNames[signal]} signal, shutting down...`,
       );
     }
-    await using again = spawnEtcd2(plan!.words);
-    await again.logged('ready to serve');
+    await using restarted = spawnEtcd2(plan!.words);
+    await restarted.logged('ready to serve');
     const { node } = parsed(await get(plan!.url, '/v2/keys/?sorted=true'));
 
     expect(node?.nodes?.map(({ key, value }) => [key, value])).toEqual([
@@ -150,10 +150,10 @@ describe('etcd2 shutdown', () => {
 
   it('exits on SIGTERM while it waits for discovery', async () => {
     await using directory = await temporaryDirectory();
-    const words = singleMemberWords(directory.path);
-    const at = words.indexOf('--initial-cluster');
-    words.splice(at, 2, '--discovery', 'http://127.0.0.1:1/T');
-    await using etcd2 = spawnEtcd2(words);
+    const args = singleMemberWords(directory.path);
+    const flagIndex = args.indexOf('--initial-cluster');
+    args.splice(flagIndex, 2, '--discovery', 'http://127.0.0.1:1/T');
+    await using etcd2 = spawnEtcd2(args);
     await etcd2.logged('retrying');
 
     etcd2.child.kill('SIGTERM');
@@ -169,15 +169,15 @@ describe('etcd2 shutdown', () => {
     beforeAll(async () => {
       directory = await temporaryDirectory();
       plan = await planCluster(directory.path, ['a', 'b', 'c']);
-      for (const { name, words } of plan) {
-        const more = name === 'c' ? ['-removed-exit-code=3'] : [];
-        members.set(name, spawnEtcd2([...words, ...more]));
+      for (const { name, words: args } of plan) {
+        const extraArgs = name === 'c' ? ['-removed-exit-code=3'] : [];
+        members.set(name, spawnEtcd2([...args, ...extraArgs]));
       }
       await settled(plan[0]!.url);
-      await Promise.all([...members.values()].map((one) => one.logged('published')));
+      await Promise.all([...members.values()].map((member) => member.logged('published')));
     });
     afterAll(async () => {
-      for (const one of members.values()) await one[Symbol.asyncDispose]();
+      for (const member of members.values()) await member[Symbol.asyncDispose]();
       await directory[Symbol.asyncDispose]();
     });
 
@@ -186,26 +186,26 @@ describe('etcd2 shutdown', () => {
       [3, 'c'],
     ])('exits with %d and logs that its data directory must be removed', async (code, name) => {
       const { url } = plan.find((member) => member.name === name)!;
-      const removed = members.get(name)!;
+      const removedMember = members.get(name)!;
       // Ask the member itself. It knows its name once it has published it, but the others learn it
       // slightly later.
-      const known = await membersOf(url);
-      const id = known.find((member) => member.name === name)!.id;
+      const memberList = await membersOf(url);
+      const id = memberList.find((member) => member.name === name)!.id;
 
-      const removal = { method: 'DELETE', path: `/v2/members/${id}` };
-      const answer = await exchange(plan[0]!.url, removal);
-      const end = await removed.ended();
-      const again = await exchange(plan[0]!.url, removal);
+      const removeRequest = { method: 'DELETE', path: `/v2/members/${id}` };
+      const response = await exchange(plan[0]!.url, removeRequest);
+      const exitCode = await removedMember.ended();
+      const secondResponse = await exchange(plan[0]!.url, removeRequest);
 
-      expect(answer.status).toBe(204);
-      expect(end).toBe(code);
-      expect(removed.log()).toContainEqual(
+      expect(response.status).toBe(204);
+      expect(exitCode).toBe(code);
+      expect(removedMember.log()).toContainEqual(
         expect.objectContaining({
           msg: 'the data-dir used by this member must be removed.',
           dataDir: join(directory.path, name),
         }),
       );
-      expect([again.status, again.body]).toEqual([
+      expect([secondResponse.status, secondResponse.body]).toEqual([
         410,
         `{"message":"Member permanently removed: ${id}"}`,
       ]);

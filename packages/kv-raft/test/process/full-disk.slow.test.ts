@@ -13,8 +13,8 @@ import { settled, temporaryDirectory } from '../support/member.js';
 import { ownNetwork } from '../support/own-network.js';
 import { cleanEnvironment, endChild } from '../support/programs.js';
 
-const patience = (what: string): Parameters<typeof poll>[1] => {
-  return { what, timeoutMs: 60_000, clock: systemClock };
+const pollOptions = (description: string): Parameters<typeof poll>[1] => {
+  return { what: description, timeoutMs: 60_000, clock: systemClock };
 };
 
 type Disk = AsyncDisposable & { readonly folder: string };
@@ -23,59 +23,59 @@ type Disk = AsyncDisposable & { readonly folder: string };
  * Mounts a small loopback disk in a helper process's private mount namespace. Other processes reach
  * it through /proc/PID/root.
  */
-async function mount(directory: string, maker: string, options: string): Promise<Disk> {
-  const [image, folder] = [join(directory, 'image'), join(directory, 'mounted')];
-  await mkdir(folder);
+async function mountDisk(directory: string, fsType: string, options: string): Promise<Disk> {
+  const [image, mountPoint] = [join(directory, 'image'), join(directory, 'mounted')];
+  await mkdir(mountPoint);
   const script =
-    `truncate -s 160M "$1" && mkfs.${maker} -q "$1" >&2 && mount -o loop${options} "$1" "$2" && ` +
+    `truncate -s 160M "$1" && mkfs.${fsType} -q "$1" >&2 && mount -o loop${options} "$1" "$2" && ` +
     'echo mounted && exec sleep 1000';
-  const holder = spawn('unshare', ['-m', 'sh', '-c', script, 'sh', image, folder], {
+  const holder = spawn('unshare', ['-m', 'sh', '-c', script, 'sh', image, mountPoint], {
     env: cleanEnvironment(),
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let said = '';
+  let output = '';
   for (const stream of [holder.stdout, holder.stderr]) {
-    stream.on('data', (data: Buffer) => (said += data.toString('utf8')));
+    stream.on('data', (data: Buffer) => (output += data.toString('utf8')));
   }
-  const isOver = (): boolean => said.includes('mounted\n') || holder.exitCode !== null;
-  await poll(() => isOver() || undefined, patience('the disk to be mounted'));
-  if (holder.exitCode !== null) throw new Error(`no ${maker} here: ${said}`);
+  const isSettled = (): boolean => output.includes('mounted\n') || holder.exitCode !== null;
+  await poll(() => isSettled() || undefined, pollOptions('the disk to be mounted'));
+  if (holder.exitCode !== null) throw new Error(`no ${fsType} here: ${output}`);
   return {
-    folder: `/proc/${holder.pid ?? 0}/root${folder}`,
+    folder: `/proc/${holder.pid ?? 0}/root${mountPoint}`,
     [Symbol.asyncDispose]: () => endChild(holder, 'SIGKILL'),
   };
 }
 
 /** Whether this file system type cannot be mounted here. If so, prints the reason. */
-function missing(maker: string): boolean {
+function isUnavailable(fsType: string): boolean {
   const isRoot = process.getuid?.() === 0;
-  const script = `command -v mkfs.${maker} && grep -qw ${maker} /proc/filesystems && mount -t tmpfs x /mnt`;
-  const tried = spawnSync('unshare', ['-m', 'sh', '-c', `modprobe -q ${maker}; ${script}`]);
-  if (isRoot && tried.status === 0) return false;
-  const why = isRoot ? `no mkfs.${maker}, kernel without it, or no mounts` : 'mounts need root';
-  console.log(`a full ${maker} is not tested: ${why}`);
+  const script = `command -v mkfs.${fsType} && grep -qw ${fsType} /proc/filesystems && mount -t tmpfs x /mnt`;
+  const probe = spawnSync('unshare', ['-m', 'sh', '-c', `modprobe -q ${fsType}; ${script}`]);
+  if (isRoot && probe.status === 0) return false;
+  const reason = isRoot ? `no mkfs.${fsType}, kernel without it, or no mounts` : 'mounts need root';
+  console.log(`a full ${fsType} is not tested: ${reason}`);
   return true;
 }
 
-const without = { btrfs: missing('btrfs'), ext4: missing('ext4') };
+const unavailable = { btrfs: isUnavailable('btrfs'), ext4: isUnavailable('ext4') };
 
 /** Fills the disk with an incompressible file. */
-function fill(folder: string, name: string): void {
-  const noise = randomBytes(2 ** 20);
-  const file = openSync(join(folder, `ballast-${name}`), 'w');
-  for (let bytes = noise.length; bytes >= 512;) {
+function fillDisk(dir: string, name: string): void {
+  const randomData = randomBytes(2 ** 20);
+  const fd = openSync(join(dir, `ballast-${name}`), 'w');
+  for (let bytes = randomData.length; bytes >= 512;) {
     try {
-      writeSync(file, noise.subarray(0, bytes));
+      writeSync(fd, randomData.subarray(0, bytes));
     } catch {
       bytes /= 2;
     }
   }
-  closeSync(file);
+  closeSync(fd);
 }
 
-function makeRoom(folder: string): void {
-  for (const name of readdirSync(folder)) {
-    if (name.startsWith('ballast-')) rmSync(join(folder, name));
+function freeSpace(dir: string): void {
+  for (const name of readdirSync(dir)) {
+    if (name.startsWith('ballast-')) rmSync(join(dir, name));
   }
 }
 
@@ -85,54 +85,57 @@ describe.each([
   ['btrfs', '', `${ownNetwork}.1`],
   ['btrfs', ',compress-force=zstd', `${ownNetwork}.2`],
   ['ext4', '', `${ownNetwork}.3`],
-] as const)('a member on a full %s (%s)', { concurrent: true }, (maker, options, address) => {
-  it.skipIf(without[maker])(
+] as const)('a member on a full %s (%s)', { concurrent: true }, (fsType, options, address) => {
+  it.skipIf(unavailable[fsType])(
     'rejects writes, keeps acknowledged ones across a restart, and resumes when there is space',
     async () => {
       await using directory = await temporaryDirectory();
-      await using disk = await mount(directory.path, maker, options);
+      await using disk = await mountDisk(directory.path, fsType, options);
       const [plan] = await planCluster(disk.folder, ['one']);
       const url = plan!.url.replace('127.0.0.1', address);
-      const words = plan!.words.map((word) => word.replaceAll('127.0.0.1', address));
+      const args = plan!.words.map((arg) => arg.replaceAll('127.0.0.1', address));
       const acknowledged: string[] = [];
       const put = async (key: string, value = 'v'): Promise<number> => {
-        const answer = await form(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);
-        if (answer.status === 201) acknowledged.push(key);
-        return answer.status;
+        const response = await form(url, 'PUT', `/v2/keys/${key}`, `value=${value}`);
+        if (response.status === 201) acknowledged.push(key);
+        return response.status;
       };
-      const first = spawnEtcd2(words);
+      const first = spawnEtcd2(args);
       const statuses = new Set<number>();
       try {
         await settled(url);
         for (let i = 0; i < 20; i += 1) await put(`before${i}`);
 
-        fill(disk.folder, 'first');
+        fillDisk(disk.folder, 'first');
         for (let i = 0; i < 300 && !statuses.has(500); i += 1) {
           statuses.add(await put(`full${i}`, 'x'.repeat(50_000)));
           // Consume any space that the member releases.
-          fill(disk.folder, `again${i}`);
+          fillDisk(disk.folder, `again${i}`);
         }
-        const refused = await form(url, 'PUT', '/v2/keys/late', 'value=1');
-        const read = await get(url, '/v2/keys/before1');
+        const rejectedPut = await form(url, 'PUT', '/v2/keys/late', 'value=1');
+        const readResponse = await get(url, '/v2/keys/before1');
 
-        expect([refused.status, parsed(refused).cause]).toEqual([500, 'etcdserver: no space']);
-        expect(read.status).toBe(200);
+        expect([rejectedPut.status, parsed(rejectedPut).cause]).toEqual([
+          500,
+          'etcdserver: no space',
+        ]);
+        expect(readResponse.status).toBe(200);
         expect(first.child.exitCode).toBeNull();
       } finally {
         await first[Symbol.asyncDispose]();
       }
-      await using second = spawnEtcd2(words);
-      const said = /ready to serve client requests|will start when space is available/;
+      await using second = spawnEtcd2(args);
+      const startupPattern = /ready to serve client requests|will start when space is available/;
       await poll(
-        () => said.test(second.stderr()) || undefined,
-        patience('the member to report that it is ready or waiting for space'),
+        () => startupPattern.test(second.stderr()) || undefined,
+        pollOptions('the member to report that it is ready or waiting for space'),
       );
 
-      makeRoom(disk.folder);
+      freeSpace(disk.folder);
       await second.logged('ready to serve client requests');
       await poll(
         async () => (await put('after')) < 300 || undefined,
-        patience('writes to be accepted'),
+        pollOptions('writes to be accepted'),
       );
       const keys = parsed(await get(url, '/v2/keys/')).node?.nodes?.map(({ key }) => key);
 

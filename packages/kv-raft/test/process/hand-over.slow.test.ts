@@ -10,70 +10,74 @@ import { temporaryDirectory } from '../support/member.js';
 describe('SIGTERM to the leader', () => {
   it('transfers leadership without failing or losing any client request', async () => {
     await using directory = await temporaryDirectory();
-    const quick = { ETCD_FAILOVER: 'quick' };
+    const quickFailoverEnv = { ETCD_FAILOVER: 'quick' };
     const plan = await planCluster(directory.path, ['a', 'b', 'c']);
-    await using a = spawnEtcd2(plan[0]!.words, quick);
-    await using b = spawnEtcd2(plan[1]!.words, quick);
-    await using c = spawnEtcd2(plan[2]!.words, quick);
+    await using a = spawnEtcd2(plan[0]!.words, quickFailoverEnv);
+    await using b = spawnEtcd2(plan[1]!.words, quickFailoverEnv);
+    await using c = spawnEtcd2(plan[2]!.words, quickFailoverEnv);
     const processes = [a, b, c];
-    await Promise.all(processes.map((one) => one.logged('published')));
-    const leaderOf = async (url: string): Promise<string | undefined> => {
-      const answer = await get(url, '/v2/members/leader').catch(() => undefined);
-      if (answer?.status !== 200) return undefined;
-      return (JSON.parse(answer.body) as { name: string }).name;
+    await Promise.all(processes.map((member) => member.logged('published')));
+    const fetchLeaderName = async (url: string): Promise<string | undefined> => {
+      const response = await get(url, '/v2/members/leader').catch(() => undefined);
+      if (response?.status !== 200) return undefined;
+      return (JSON.parse(response.body) as { name: string }).name;
     };
-    const name = await poll(() => leaderOf(plan[0]!.url), {
+    const leaderName = await poll(() => fetchLeaderName(plan[0]!.url), {
       what: 'a leader',
       timeoutMs: 15_000,
       clock: systemClock,
     });
-    const index = plan.findIndex((one) => one.name === name);
-    const survivors = plan.filter((one) => one.name !== name);
+    const leaderIndex = plan.findIndex((member) => member.name === leaderName);
+    const survivors = plan.filter((member) => member.name !== leaderName);
     const termBefore = Number((await get(survivors[0]!.url, '/v2/keys')).headers['x-raft-term']);
-    const written = new Set<string>();
+    const writtenKeys = new Set<string>();
     const failures: unknown[] = [];
-    let stop = false;
+    let shouldStop = false;
     const clients = plan.map(
-      (first) =>
+      (preferred) =>
         new EtcdClient({
-          endpoints: [first.url, ...plan.map((one) => one.url).filter((url) => url !== first.url)],
+          endpoints: [
+            preferred.url,
+            ...plan.map((member) => member.url).filter((url) => url !== preferred.url),
+          ],
         }),
     );
     const writers = clients.map(async (client, writer) => {
-      for (let i = 0; !stop; i += 1) {
+      for (let i = 0; !shouldStop; i += 1) {
         const key = `/w/${writer}-${i}`;
         await client.keys.set(key, 'x').then(
-          () => written.add(key),
+          () => writtenKeys.add(key),
           (error: unknown) => failures.push(error),
         );
       }
     });
 
-    await poll(() => (written.size > 30 ? true : undefined), {
+    await poll(() => (writtenKeys.size > 30 ? true : undefined), {
       what: 'writes',
       timeoutMs: 15_000,
       clock: systemClock,
     });
-    processes[index]!.child.kill('SIGTERM');
-    const end = await processes[index]!.ended();
-    const atEnd = written.size;
-    await poll(() => (written.size > atEnd + 30 ? true : undefined), {
+    processes[leaderIndex]!.child.kill('SIGTERM');
+    const exitSignal = await processes[leaderIndex]!.ended();
+    const countAtExit = writtenKeys.size;
+    await poll(() => (writtenKeys.size > countAtExit + 30 ? true : undefined), {
       what: 'writes after the leader has exited',
       timeoutMs: 15_000,
       clock: systemClock,
     });
-    stop = true;
+    shouldStop = true;
     await Promise.all(writers);
 
-    const now = await leaderOf(survivors[0]!.url);
-    const answer = await get(survivors[0]!.url, '/v2/keys/w?quorum=true');
-    const kept = (JSON.parse(answer.body) as { node: { nodes: { key: string }[] } }).node.nodes;
-    const keptKeys = new Set(kept.map((node) => node.key));
-    expect(end).toBe('SIGTERM');
+    const newLeader = await fetchLeaderName(survivors[0]!.url);
+    const response = await get(survivors[0]!.url, '/v2/keys/w?quorum=true');
+    const storedNodes = (JSON.parse(response.body) as { node: { nodes: { key: string }[] } }).node
+      .nodes;
+    const storedKeys = new Set(storedNodes.map((node) => node.key));
+    expect(exitSignal).toBe('SIGTERM');
     expect(failures).toEqual([]);
-    expect([...written].filter((key) => !keptKeys.has(key))).toEqual([]);
-    expect(survivors.map((one) => one.name)).toContain(now);
+    expect([...writtenKeys].filter((key) => !storedKeys.has(key))).toEqual([]);
+    expect(survivors.map((member) => member.name)).toContain(newLeader);
     // The transfer caused exactly one election, and no member waited for an election timeout.
-    expect(Number(answer.headers['x-raft-term'])).toBe(termBefore + 1);
+    expect(Number(response.headers['x-raft-term'])).toBe(termBefore + 1);
   });
 });

@@ -7,12 +7,14 @@ import { settled, temporaryDirectory } from '../support/member.js';
 
 it('serves a heap snapshot at /debug/pprof/heap', async () => {
   await using directory = await temporaryDirectory();
-  const [{ url, words } = { url: '', words: [] }] = await planCluster(directory.path, ['one']);
-  await using member = spawnEtcd2([...words, '--enable-pprof']);
+  const [{ url, words: args } = { url: '', words: [] }] = await planCluster(directory.path, [
+    'one',
+  ]);
+  await using member = spawnEtcd2([...args, '--enable-pprof']);
   await settled(url);
 
-  const answer = await get(url, '/debug/pprof/heap');
+  const response = await get(url, '/debug/pprof/heap');
 
-  expect([answer.status, member.child.exitCode]).toEqual([200, null]);
-  expect(Object.keys(JSON.parse(answer.body) as object)).toContain('snapshot');
+  expect([response.status, member.child.exitCode]).toEqual([200, null]);
+  expect(Object.keys(JSON.parse(response.body) as object)).toContain('snapshot');
 });

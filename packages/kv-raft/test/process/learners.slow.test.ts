@@ -11,98 +11,104 @@ import { cleanEnvironment, endChild, etcdFound } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 import type { CallFailure } from '../support/v3-client.js';
 
-type Start = (words: readonly string[]) => void;
+type StartServer = (args: readonly string[]) => void;
 
-function startOurs(words: readonly string[]): void {
-  const started = spawnEtcd2([...words, '--enable-v3']);
-  onTestFinished(() => started[Symbol.asyncDispose]());
+function startCorral(args: readonly string[]): void {
+  const server = spawnEtcd2([...args, '--enable-v3']);
+  onTestFinished(() => server[Symbol.asyncDispose]());
 }
 
-function startReal(words: readonly string[]): void {
+function startRealEtcd(args: readonly string[]): void {
   const options = { stdio: 'ignore', env: cleanEnvironment() } as const;
-  const child = spawn('etcd', [...words, '--enable-v2'], options);
+  const child = spawn('etcd', [...args, '--enable-v2'], options);
   onTestFinished(() => endChild(child, 'SIGKILL'));
 }
 
-function clientOf({ url }: ClusterMember): V3Client {
+function connectClient({ url }: ClusterMember): V3Client {
   const client = new V3Client(url);
   onTestFinished(() => client[Symbol.dispose]());
   return client;
 }
 
 /** Returns the outcome of each step, by name. */
-async function tell(start: Start): Promise<Readonly<Record<string, unknown>>> {
+async function runScenario(start: StartServer): Promise<Readonly<Record<string, unknown>>> {
   const directory = await temporaryDirectory();
   onTestFinished(() => directory[Symbol.asyncDispose]());
   const [a, b] = (await planCluster(directory.path, ['a', 'b'])) as [ClusterMember, ClusterMember];
-  const told: Record<string, unknown> = {};
-  const note = async (what: string, asked: Promise<unknown>): Promise<void> => {
-    told[what] = await asked.then(
+  const outcomes: Record<string, unknown> = {};
+  const record = async (step: string, request: Promise<unknown>): Promise<void> => {
+    outcomes[step] = await request.then(
       () => 'done',
       (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
     );
   };
   start([...a.words, '-initial-cluster', `a=${a.peerUrl}`]);
   await settled(a.url);
-  const voter = clientOf(a);
+  const voter = connectClient(a);
   await voter.call('put', { key: 'k', value: 'v' });
 
   const added = await voter.call('memberAdd', { peerUrls: [b.peerUrl], isLearner: true });
   const id = added.member!.id;
-  told['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
-  await note('promoted before catching up', voter.call('memberPromote', { id }));
-  await note('another', voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }));
+  outcomes['added'] = added.members.map(({ name, isLearner }) => [name, isLearner]).sort();
+  await record('promoted before catching up', voter.call('memberPromote', { id }));
+  await record('another', voter.call('memberAdd', { peerUrls: ['http://c:1'], isLearner: true }));
   start([...b.words, '-initial-cluster-state', 'existing']);
   await settled(b.url);
-  const learner = clientOf(b);
-  const hasName = async (): Promise<true | undefined> => {
+  const learner = connectClient(b);
+  const checkNamesPublished = async (): Promise<true | undefined> => {
     const { members } = await voter.call('memberList', {});
     return members.every(({ name }) => name !== '') ? true : undefined;
   };
-  await poll(hasName, { what: 'the name of the learner', timeoutMs: 30_000, clock: systemClock });
+  await poll(checkNamesPublished, {
+    what: 'the name of the learner',
+    timeoutMs: 30_000,
+    clock: systemClock,
+  });
 
-  await note('linearizable read on learner', learner.call('range', { key: 'k' }));
+  await record('linearizable read on learner', learner.call('range', { key: 'k' }));
   const { kvs } = await learner.call('range', { key: 'k', serializable: true });
-  told['serializable read on learner'] = kvs.map(({ value }) => value);
-  await note('write on learner', learner.call('put', { key: 'k', value: 'w' }));
-  told['gRPC code on learner'] = await learner
+  outcomes['serializable read on learner'] = kvs.map(({ value }) => value);
+  await record('write on learner', learner.call('put', { key: 'k', value: 'w' }));
+  outcomes['gRPC code on learner'] = await learner
     .call('put', { key: 'k' })
     .catch((error: unknown) => (error as CallFailure).code);
-  await note('member list on learner', learner.call('memberList', {}));
-  await note('promote on learner', learner.call('memberPromote', { id }));
-  told['status on learner'] = (await learner.call('status', {})).isLearner;
-  told['health on learner'] = (await get(b.url, '/health')).status;
-  told['v2 members mention learners'] = (await get(b.url, '/v2/members')).body.includes('earner');
-  await note('leadership transfer to learner', voter.call('moveLeader', { targetId: id }));
+  await record('member list on learner', learner.call('memberList', {}));
+  await record('promote on learner', learner.call('memberPromote', { id }));
+  outcomes['status on learner'] = (await learner.call('status', {})).isLearner;
+  outcomes['health on learner'] = (await get(b.url, '/health')).status;
+  outcomes['v2 members mention learners'] = (await get(b.url, '/v2/members')).body.includes(
+    'earner',
+  );
+  await record('leadership transfer to learner', voter.call('moveLeader', { targetId: id }));
 
-  await note('promoted', voter.call('memberPromote', { id }));
-  await note('promoted again', voter.call('memberPromote', { id }));
+  await record('promoted', voter.call('memberPromote', { id }));
+  await record('promoted again', voter.call('memberPromote', { id }));
   const { members } = await voter.call('memberList', {});
-  told['listed'] = members.map(({ name, isLearner }) => [name, isLearner]).sort();
-  const reads = (): Promise<true | undefined> =>
+  outcomes['listed'] = members.map(({ name, isLearner }) => [name, isLearner]).sort();
+  const tryRead = (): Promise<true | undefined> =>
     learner.call('range', { key: 'k' }).then(
       () => true,
       () => undefined,
     );
-  await poll(reads, { what: 'a read by the new voter', timeoutMs: 30_000, clock: systemClock });
-  return told;
+  await poll(tryRead, { what: 'a read by the new voter', timeoutMs: 30_000, clock: systemClock });
+  return outcomes;
 }
 
-const unserved = 'rpc not supported for learner';
-const story = {
+const notSupportedOnLearner = 'rpc not supported for learner';
+const expectedOutcomes = {
   added: [
     ['', true],
     ['a', false],
   ],
   'promoted before catching up': 'can only promote a learner member which is in sync with leader',
   another: 'too many learner members in cluster',
-  'linearizable read on learner': unserved,
+  'linearizable read on learner': notSupportedOnLearner,
   'serializable read on learner': ['v'],
-  'write on learner': unserved,
+  'write on learner': notSupportedOnLearner,
   // This code (FailedPrecondition) makes 3.6 clients fail over to the next member.
   'gRPC code on learner': 9,
-  'member list on learner': unserved,
-  'promote on learner': unserved,
+  'member list on learner': notSupportedOnLearner,
+  'promote on learner': notSupportedOnLearner,
   'status on learner': true,
   'health on learner': 200,
   'v2 members mention learners': false,
@@ -117,10 +123,13 @@ const story = {
 
 describe('a learner', () => {
   it('replicates the log, rejects most requests, and becomes a voter when promoted', async () => {
-    expect(await tell(startOurs)).toEqual(story);
+    expect(await runScenario(startCorral)).toEqual(expectedOutcomes);
   });
 
   it.runIf(etcdFound)('behaves the same in etcd 3.4', async () => {
-    expect(await tell(startReal)).toEqual({ ...story, 'gRPC code on learner': 14 });
+    expect(await runScenario(startRealEtcd)).toEqual({
+      ...expectedOutcomes,
+      'gRPC code on learner': 14,
+    });
   });
 });

@@ -13,99 +13,106 @@ import type { ClusterMember, Etcd2 } from '../support/etcd2.js';
 import { options } from '../support/members.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
-const stored = join(import.meta.dirname, '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz');
+const releaseArchive = join(
+  import.meta.dirname,
+  '../../../../e2e/corpus/released/697853d-etcd2.mjs.gz',
+);
 
 /** Unpacks the released program into a temporary directory, and plans a member there. */
 async function prepare(): Promise<{ folder: string; released: string; member: ClusterMember }> {
-  const folder = temporaryFolder();
-  const released = join(folder, 'etcd2.mjs');
-  writeFileSync(released, gunzipSync(readFileSync(stored)));
-  const [member] = await planCluster(folder, ['one']);
-  return { folder, released, member: member! };
+  const dir = temporaryFolder();
+  const releasedProgram = join(dir, 'etcd2.mjs');
+  writeFileSync(releasedProgram, gunzipSync(readFileSync(releaseArchive)));
+  const [member] = await planCluster(dir, ['one']);
+  return { folder: dir, released: releasedProgram, member: member! };
 }
 
 async function serve(member: ClusterMember, program?: string): Promise<Etcd2> {
-  const started = spawnEtcd2([...member.words, '-snapshot-count', '50'], {}, program);
-  onTestFinished(() => started[Symbol.asyncDispose]());
-  await started.logged('ready to serve client requests');
-  return started;
+  const server = spawnEtcd2([...member.words, '-snapshot-count', '50'], {}, program);
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  await server.logged('ready to serve client requests');
+  return server;
 }
 
-async function end(server: Etcd2): Promise<void> {
+async function stopServer(server: Etcd2): Promise<void> {
   server.child.kill('SIGTERM');
   await server.ended();
 }
 
-async function put(url: string, from: number, to: number): Promise<void> {
+async function putKeys(url: string, from: number, to: number): Promise<void> {
   for (let i = from; i < to; i += 1) {
     const body = new URLSearchParams({ value: `value ${i}` });
-    const answer = await fetch(`${url}/v2/keys/k/${i}`, { method: 'PUT', body });
-    expect(answer.status).toBe(201);
+    const response = await fetch(`${url}/v2/keys/k/${i}`, { method: 'PUT', body });
+    expect(response.status).toBe(201);
   }
 }
 
-async function count(url: string): Promise<number> {
-  const answer = await fetch(`${url}/v2/keys/k`);
-  return ((await answer.json()) as { node: { nodes: unknown[] } }).node.nodes.length;
+async function countKeys(url: string): Promise<number> {
+  const response = await fetch(`${url}/v2/keys/k`);
+  return ((await response.json()) as { node: { nodes: unknown[] } }).node.nodes.length;
 }
 
 describe('compatibility of v2 data with an older release', () => {
   it('survives an upgrade and a downgrade, in both snapshots and the log', async () => {
-    const { released, member } = await prepare();
-    const first = await serve(member, released);
-    await put(member.url, 0, 120);
+    const { released: releasedProgram, member } = await prepare();
+    const first = await serve(member, releasedProgram);
+    await putKeys(member.url, 0, 120);
     await first.logged('saved snapshot');
-    await end(first);
+    await stopServer(first);
 
     const second = await serve(member);
-    expect(await count(member.url)).toBe(120);
-    await put(member.url, 120, 240);
+    expect(await countKeys(member.url)).toBe(120);
+    await putKeys(member.url, 120, 240);
     await second.logged('saved snapshot');
-    await end(second);
+    await stopServer(second);
 
-    await serve(member, released);
-    expect(await count(member.url)).toBe(240);
+    await serve(member, releasedProgram);
+    expect(await countKeys(member.url)).toBe(240);
   });
 });
 
 describe('compatibility of v3 data with an older release', () => {
   it('accepts v3 writes before all members have started, then rejects the older release with a reason', async () => {
-    const { folder, released } = await prepare();
-    const [one, two, late] = await planCluster(folder, ['a', 'b', 'c']);
-    const started = [one!, two!].map(({ words }) => spawnEtcd2([...words, '--enable-v3']));
-    for (const server of started) onTestFinished(() => server[Symbol.asyncDispose]());
-    for (const server of started) await server.logged('ready to serve client requests');
-    const put = { method: 'POST', body: '{"key":"YQ==","value":"Yg=="}' };
-    const answer = await fetch(`${one!.url}/v3/kv/put`, put);
-    expect([answer.status, await answer.json()]).toMatchObject([
+    const { folder: dir, released: releasedProgram } = await prepare();
+    const [firstPlan, secondPlan, thirdPlan] = await planCluster(dir, ['a', 'b', 'c']);
+    const servers = [firstPlan!, secondPlan!].map(({ words: args }) =>
+      spawnEtcd2([...args, '--enable-v3']),
+    );
+    for (const server of servers) onTestFinished(() => server[Symbol.asyncDispose]());
+    for (const server of servers) await server.logged('ready to serve client requests');
+    const putRequest = { method: 'POST', body: '{"key":"YQ==","value":"Yg=="}' };
+    const response = await fetch(`${firstPlan!.url}/v3/kv/put`, putRequest);
+    expect([response.status, await response.json()]).toMatchObject([
       200,
       { header: { revision: '2' } },
     ]);
 
-    const old = spawnEtcd2(late!.words, {}, released);
-    onTestFinished(() => old[Symbol.asyncDispose]());
+    const oldServer = spawnEtcd2(thirdPlan!.words, {}, releasedProgram);
+    onTestFinished(() => oldServer[Symbol.asyncDispose]());
 
-    const { reason } = (await old.logged('a peer refuses the connection')) as { reason?: string };
+    const { reason } = (await oldServer.logged('a peer refuses the connection')) as {
+      reason?: string;
+    };
     expect(reason).toMatch(/start member \w+ with etcd or etcd2 --enable-v3 of Corral 0\.2\.0/);
   });
 
   it('is rejected by the older release, which names the required version', async () => {
-    const { folder, released, member } = await prepare();
+    const { folder: dir, released: releasedProgram, member } = await prepare();
     const data = encodeRequest({ session: 7, sequence: 1, low: 1 }, { kind: 'v3', ...add(1) });
     const command = { index: 2, term: 1, kind: 'command', data, change: undefined } as const;
-    const dataDir = join(folder, 'one');
+    const dataDir = join(dir, 'one');
     await createMember(options(realDiskFs, { dataDir }), {
       identity: { clusterId: 'c1', memberId: 'a1' },
       hardState: hard(1, 2),
       entries: [memberEntry(1, 'a1'), command],
     });
 
-    const old = spawnEtcd2(member.words, {}, released);
-    onTestFinished(() => old[Symbol.asyncDispose]());
+    const oldServer = spawnEtcd2(member.words, {}, releasedProgram);
+    onTestFinished(() => oldServer[Symbol.asyncDispose]());
 
-    expect(await old.ended()).toBe(1);
-    const said = old.log().map(({ msg }) => msg);
-    expect(said.some((line) => line.includes('needs-corral-0.2.0'))).toBe(true);
-    expect(said.at(-1)).toMatch(/has format 2; .* Use the server that wrote it/);
+    expect(await oldServer.ended()).toBe(1);
+    const messages = oldServer.log().map(({ msg }) => msg);
+    expect(messages.some((line) => line.includes('needs-corral-0.2.0'))).toBe(true);
+    expect(messages.at(-1)).toMatch(/has format 2; .* Use the server that wrote it/);
   });
 });

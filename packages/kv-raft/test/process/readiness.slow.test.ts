@@ -11,29 +11,35 @@ import { temporaryDirectory } from '../support/member.js';
 import { V3Client } from '../support/v3-client.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd.js');
-const ready = 'ready to serve client requests';
-const noLeader = 'serving clients without a leader';
-const soon = { timeoutMs: 30_000, clock: systemClock };
+const readyMessage = 'ready to serve client requests';
+const noLeaderMessage = 'serving clients without a leader';
+const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
-function start({ words }: Pick<ClusterMember, 'words'>, ...more: readonly string[]): Etcd2 {
-  const flags = words.map((word) => word.replace(/^-(?=[a-z])/, '--'));
-  return spawnEtcd2([...flags, ...more], {}, program);
+function startEtcd(
+  { words: args }: Pick<ClusterMember, 'words'>,
+  ...extraArgs: readonly string[]
+): Etcd2 {
+  const flags = args.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
+  return spawnEtcd2([...flags, ...extraArgs], {}, program);
 }
 
 /**
  * Waits until the member reports ready. Returns whether it has a leader, whether it knows its own
  * name, and its local values of key "k".
  */
-async function found({ name, url }: ClusterMember, server: Etcd2): Promise<readonly unknown[]> {
-  await server.logged(ready);
+async function readStateWhenReady(
+  { name, url }: ClusterMember,
+  server: Etcd2,
+): Promise<readonly unknown[]> {
+  await server.logged(readyMessage);
   using client = new V3Client(url);
-  const [status, list, { kvs }] = await Promise.all([
+  const [status, memberList, { kvs }] = await Promise.all([
     client.call('status', {}),
     client.call('memberList', { linearizable: false }),
     client.call('range', { key: 'k', serializable: true }),
   ]);
-  const own = list.members.find((member) => member.clientUrls.includes(url));
-  return [status.leader !== 0n, own?.name === name, kvs.map(({ value }) => value)];
+  const self = memberList.members.find((member) => member.clientUrls.includes(url));
+  return [status.leader !== 0n, self?.name === name, kvs.map(({ value }) => value)];
 }
 
 async function put(url: string): Promise<void> {
@@ -45,26 +51,31 @@ describe('etcd readiness', () => {
   it('has a leader, its name and all keys when ready, also after a full restart and as a new member', async () => {
     await using directory = await temporaryDirectory();
     const plan = await planCluster(directory.path, ['a', 'b', 'c', 'd']);
-    const first = plan.slice(0, 3);
-    const known = first.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
-    const with3 = ['--initial-cluster', known.join(','), '--strict-reconfig-check=false'];
-    const startFirst = (): readonly Etcd2[] => first.map((member) => start(member, ...with3));
-    const founds = (servers: readonly Etcd2[]) =>
-      Promise.all(first.map((member, i) => found(member, servers[i]!)));
+    const founders = plan.slice(0, 3);
+    const clusterEntries = founders.map(({ name, peerUrl }) => `${name}=${peerUrl}`);
+    const clusterArgs = [
+      '--initial-cluster',
+      clusterEntries.join(','),
+      '--strict-reconfig-check=false',
+    ];
+    const startFounders = (): readonly Etcd2[] =>
+      founders.map((member) => startEtcd(member, ...clusterArgs));
+    const readFounderStates = (servers: readonly Etcd2[]) =>
+      Promise.all(founders.map((member, i) => readStateWhenReady(member, servers[i]!)));
 
-    const begun = startFirst();
-    expect(await founds(begun)).toEqual(first.map(() => [true, true, []]));
-    await put(first[0]!.url);
-    await Promise.all(begun.map((one) => one[Symbol.asyncDispose]()));
-    const again = startFirst();
-    await using _ending = ending(again);
-    expect(await founds(again)).toEqual(first.map(() => [true, true, ['v']]));
+    const servers = startFounders();
+    expect(await readFounderStates(servers)).toEqual(founders.map(() => [true, true, []]));
+    await put(founders[0]!.url);
+    await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
+    const restarted = startFounders();
+    await using _cleanup = ending(restarted);
+    expect(await readFounderStates(restarted)).toEqual(founders.map(() => [true, true, ['v']]));
 
     const newcomer = plan[3]!;
-    using client = new V3Client(first[0]!.url);
+    using client = new V3Client(founders[0]!.url);
     await client.call('memberAdd', { peerUrls: [newcomer.peerUrl] });
-    await using joined = start(newcomer, '--initial-cluster-state', 'existing');
-    expect(await found(newcomer, joined)).toEqual([true, true, ['v']]);
+    await using newServer = startEtcd(newcomer, '--initial-cluster-state', 'existing');
+    expect(await readStateWhenReady(newcomer, newServer)).toEqual([true, true, ['v']]);
   });
 
   it('only serves health checks until there is a quorum', async () => {
@@ -74,46 +85,46 @@ describe('etcd readiness', () => {
       ClusterMember,
     ];
     const [port = 0] = await freePorts(1);
-    const figures = `http://127.0.0.1:${port}`;
-    await using one = start(a, '--listen-metrics-urls', figures);
-    const health = await poll(() => get(figures, '/health').catch(() => undefined), {
-      ...soon,
+    const metricsUrl = `http://127.0.0.1:${port}`;
+    await using serverA = startEtcd(a, '--listen-metrics-urls', metricsUrl);
+    const health = await poll(() => get(metricsUrl, '/health').catch(() => undefined), {
+      ...pollOptions,
       what: 'a health check response',
     });
-    const asked = get(a.url, '/version');
+    const pendingRequest = get(a.url, '/version');
 
     expect([health.status, health.body.trim()]).toEqual([
       503,
       '{"health":"false","reason":"RAFT NO LEADER"}',
     ]);
-    expect(one.log().map(({ msg }) => msg)).not.toContain(ready);
-    await using two = start(b);
-    await Promise.all([one.logged(ready), two.logged(ready)]);
-    expect((await asked).status).toBe(200);
+    expect(serverA.log().map(({ msg }) => msg)).not.toContain(readyMessage);
+    await using serverB = startEtcd(b);
+    await Promise.all([serverA.logged(readyMessage), serverB.logged(readyMessage)]);
+    expect((await pendingRequest).status).toBe(200);
   });
 
   it('exits on SIGTERM while it waits for a quorum', async () => {
     await using directory = await temporaryDirectory();
     const [a] = await planCluster(directory.path, ['a', 'b']);
-    await using one = start(a!);
-    await one.logged('starting member');
+    await using server = startEtcd(a!);
+    await server.logged('starting member');
 
-    one.child.kill('SIGTERM');
+    server.child.kill('SIGTERM');
 
-    expect(await one.ended()).toBe('SIGTERM');
-    expect(one.log().map(({ msg }) => msg)).not.toContain(ready);
+    expect(await server.ended()).toBe('SIGTERM');
+    expect(server.log().map(({ msg }) => msg)).not.toContain(readyMessage);
   });
 });
 
 it('etcd2 serves clients without a leader, like etcd 2.3, but reports ready only once there is one', async () => {
   await using directory = await temporaryDirectory();
   const [a, b] = await planCluster(directory.path, ['a', 'b']);
-  await using one = spawnEtcd2(a!.words);
-  await one.logged(noLeader);
+  await using serverA = spawnEtcd2(a!.words);
+  await serverA.logged(noLeaderMessage);
 
   expect((await get(a!.url, '/v2/keys/')).status).toBe(200);
-  expect(one.log().map(({ msg }) => msg)).not.toContain(ready);
-  await using two = spawnEtcd2(b!.words);
-  await Promise.all([one.logged(ready), two.logged(ready)]);
+  expect(serverA.log().map(({ msg }) => msg)).not.toContain(readyMessage);
+  await using serverB = spawnEtcd2(b!.words);
+  await Promise.all([serverA.logged(readyMessage), serverB.logged(readyMessage)]);
   expect((await get(a!.url, '/v2/members/leader')).status).toBe(200);
 });

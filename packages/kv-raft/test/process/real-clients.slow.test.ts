@@ -11,27 +11,27 @@ import { get, parsed } from '../support/exchange.js';
 import { settled, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, endChild, etcdctlFound } from '../support/programs.js';
 
-const clients = join(import.meta.dirname, '../clients');
-const acks = 20;
+const clientsDir = join(import.meta.dirname, '../clients');
+const roundsPerRun = 20;
 /**
  * Each write in the shell script starts etcdctl. Corral's etcdctl starts Node, which is slower, so
  * it runs fewer rounds.
  */
-const [scriptAcks, ownAcks] = [20, 4];
-const limitMs = 150_000;
+const [realEtcdctlRounds, corralEtcdctlRounds] = [20, 4];
+const timeoutMs = 150_000;
 
-function loads(what: string, program: string, ...words: string[]): boolean {
-  const { status } = spawnSync(program, words, { cwd: clients, env: cleanEnvironment() });
-  if (status !== 0) console.log(`${what} is not installed: skipping the tests that need it`);
+function isInstalled(name: string, program: string, ...args: string[]): boolean {
+  const { status } = spawnSync(program, args, { cwd: clientsDir, env: cleanEnvironment() });
+  if (status !== 0) console.log(`${name} is not installed: skipping the tests that need it`);
   return status === 0;
 }
 
 // Use Debian's interpreter, because other Python installations do not see Debian's packages.
 const python = '/usr/bin/python3';
-const pythonEtcdFound = loads('python3-etcd', python, '-c', 'import etcd');
-const nodeEtcdFound = loads('node-etcd', process.execPath, '-e', 'require("node-etcd")');
+const pythonEtcdFound = isInstalled('python3-etcd', python, '-c', 'import etcd');
+const nodeEtcdFound = isInstalled('node-etcd', process.execPath, '-e', 'require("node-etcd")');
 
-type Story = {
+type ClientRun = {
   readonly code: number | null;
   readonly lines: readonly string[];
   /** The last acknowledged value of each key. */
@@ -44,26 +44,31 @@ type Story = {
 const directory = await temporaryDirectory();
 const plan = await planCluster(directory.path, ['a', 'b', 'c']);
 const members = new Map<string, Etcd2>();
-const waited = { timeoutMs: limitMs, clock: systemClock };
+const pollOptions = { timeoutMs, clock: systemClock };
 
-async function start(...chosen: readonly ClusterMember[]): Promise<void> {
+async function startMembers(...selected: readonly ClusterMember[]): Promise<void> {
   // Use short timeouts to speed up failover. The clients retry whenever there is no leader.
-  const often = ['-heartbeat-interval', '50', '-election-timeout', '500'];
-  for (const { name, words } of chosen) members.set(name, spawnEtcd2([...words, ...often]));
-  await Promise.all(chosen.map(({ url }) => settled(url)));
+  const fastTimingArgs = ['-heartbeat-interval', '50', '-election-timeout', '500'];
+  for (const { name, words: args } of selected)
+    members.set(name, spawnEtcd2([...args, ...fastTimingArgs]));
+  await Promise.all(selected.map(({ url }) => settled(url)));
 }
 
-beforeAll(() => start(...plan));
+beforeAll(() => startMembers(...plan));
 afterAll(async () => {
-  for (const one of members.values()) await one[Symbol.asyncDispose]();
+  for (const member of members.values()) await member[Symbol.asyncDispose]();
   await directory[Symbol.asyncDispose]();
 });
 
 /** Runs a client to completion, and kills the leader partway through. */
-async function survive(rounds: number, program: string, ...words: string[]): Promise<Story> {
+async function runWithLeaderKill(
+  rounds: number,
+  program: string,
+  ...args: string[]
+): Promise<ClientRun> {
   const endpoints = plan.map((member) => member.url).join(',');
-  const client = spawn(program, words, {
-    cwd: clients,
+  const client = spawn(program, args, {
+    cwd: clientsDir,
     stdio: ['ignore', 'pipe', 'ignore'],
     env: cleanEnvironment({
       ACKS: String(rounds),
@@ -75,105 +80,117 @@ async function survive(rounds: number, program: string, ...words: string[]): Pro
   try {
     let output = '';
     client.stdout.on('data', (data: Buffer) => (output += data.toString('utf8')));
-    const acknowledged = (): number => output.split('acked ').length - 1;
-    await poll(() => (acknowledged() >= rounds / 3 ? true : undefined), {
-      ...waited,
+    const countAcks = (): number => output.split('acked ').length - 1;
+    await poll(() => (countAcks() >= rounds / 3 ? true : undefined), {
+      ...pollOptions,
       what: 'some writes before the leader is killed',
     });
-    const leader = await leaderNow();
+    const leader = await waitForLeader();
     await endChild(members.get(leader.name)!.child, 'SIGKILL');
     await poll(() => client.exitCode ?? client.signalCode ?? undefined, {
-      ...waited,
+      ...pollOptions,
       what: `the client to finish without ${leader.name}`,
     });
     const lines = output.trim().split('\n');
-    const acked = new Map(lines.flatMap(readAck));
+    const acked = new Map(lines.flatMap(parseAck));
     const { url } = plan.find((member) => member !== leader)!;
     const stored = await readAll(url, [...acked.keys()]);
     return { code: client.exitCode, lines, acked, stored };
   } finally {
     await endChild(client, 'SIGKILL');
-    await start(...plan.filter(({ name }) => members.get(name)!.child.signalCode !== null));
+    await startMembers(...plan.filter(({ name }) => members.get(name)!.child.signalCode !== null));
   }
 }
 
-function leaderNow(): Promise<ClusterMember> {
-  const ask = async (): Promise<ClusterMember | undefined> => {
+function waitForLeader(): Promise<ClusterMember> {
+  const fetchLeader = async (): Promise<ClusterMember | undefined> => {
     const { body } = await get(plan[0]!.url, '/v2/members/leader');
     const { name } = JSON.parse(body) as { readonly name?: string };
     return plan.find((member) => member.name === name);
   };
-  return poll(ask, { ...waited, what: 'a leader' });
+  return poll(fetchLeader, { ...pollOptions, what: 'a leader' });
 }
 
-function readAck(line: string): [string, number][] {
+function parseAck(line: string): [string, number][] {
   const [, key, value] = /^acked (\S+) (\d+)$/.exec(line) ?? [];
   return key === undefined ? [] : [[key, Number(value)]];
 }
 
 async function readAll(url: string, keys: readonly string[]): Promise<Map<string, number>> {
-  const found = new Map<string, number>();
+  const values = new Map<string, number>();
   for (const key of keys) {
-    const answer = await get(url, `/v2/keys${key}?quorum=true`);
-    found.set(key, Number(parsed(answer).node?.value ?? Number.NaN));
+    const response = await get(url, `/v2/keys${key}?quorum=true`);
+    values.set(key, Number(parsed(response).node?.value ?? Number.NaN));
   }
-  return found;
+  return values;
 }
 
 describe('real clients when the leader is killed', () => {
   it.runIf(etcdctlFound)(
     'loses no acknowledged write of a script that uses the real etcdctl',
     async () => {
-      const story = await survive(scriptAcks, '/bin/sh', 'etcdctl.sh', 'etcdctl', '/sh');
+      const result = await runWithLeaderKill(
+        realEtcdctlRounds,
+        '/bin/sh',
+        'etcdctl.sh',
+        'etcdctl',
+        '/sh',
+      );
 
-      expect(story.code).toBe(0);
-      expect(story.acked.size).toBe(scriptAcks + 7);
-      expect(story.stored).toEqual(story.acked);
+      expect(result.code).toBe(0);
+      expect(result.acked.size).toBe(realEtcdctlRounds + 7);
+      expect(result.stored).toEqual(result.acked);
     },
-    2 * limitMs,
+    2 * timeoutMs,
   );
 
   it(
     'loses no acknowledged write of a script that uses Corral’s etcdctl',
     async () => {
-      const own = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
+      const corralEtcdctl = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
 
-      const story = await survive(ownAcks, '/bin/sh', 'etcdctl.sh', own, '/own');
+      const result = await runWithLeaderKill(
+        corralEtcdctlRounds,
+        '/bin/sh',
+        'etcdctl.sh',
+        corralEtcdctl,
+        '/own',
+      );
 
-      expect(story.code).toBe(0);
-      expect(story.acked.size).toBe(2 * ownAcks);
-      expect(story.stored).toEqual(story.acked);
+      expect(result.code).toBe(0);
+      expect(result.acked.size).toBe(2 * corralEtcdctlRounds);
+      expect(result.stored).toEqual(result.acked);
     },
-    2 * limitMs,
+    2 * timeoutMs,
   );
 
   it.runIf(pythonEtcdFound)(
     'keeps python-etcd’s lock exclusive and loses no increment',
     async () => {
-      const story = await survive(acks, python, 'python-etcd.py');
+      const result = await runWithLeaderKill(roundsPerRun, python, 'python-etcd.py');
 
-      expect(story.code).toBe(0);
-      expect(story.lines).toEqual(
-        Array.from({ length: acks }, (_, i) => `acked /py/count ${i + 1}`),
+      expect(result.code).toBe(0);
+      expect(result.lines).toEqual(
+        Array.from({ length: roundsPerRun }, (_, i) => `acked /py/count ${i + 1}`),
       );
-      expect(story.stored).toEqual(story.acked);
+      expect(result.stored).toEqual(result.acked);
     },
-    2 * limitMs,
+    2 * timeoutMs,
   );
 
   it.runIf(nodeEtcdFound)(
     'loses no acknowledged write of node-etcd, whose watcher sees all writes in order',
     async () => {
-      const story = await survive(acks, process.execPath, 'node-etcd.cjs');
+      const result = await runWithLeaderKill(roundsPerRun, process.execPath, 'node-etcd.cjs');
 
-      const seen = story.lines.filter((line) => line.startsWith('seen '));
-      expect(story.code).toBe(0);
-      expect(story.stored).toEqual(story.acked);
+      const watchedLines = result.lines.filter((line) => line.startsWith('seen '));
+      expect(result.code).toBe(0);
+      expect(result.stored).toEqual(result.acked);
       // A write whose response was lost is retried, so the watcher may print the same line twice.
-      expect([...new Set(seen)]).toEqual(
-        Array.from({ length: acks }, (_, i) => `seen /js/key${(i + 1) % 5} ${i + 1}`),
+      expect([...new Set(watchedLines)]).toEqual(
+        Array.from({ length: roundsPerRun }, (_, i) => `seen /js/key${(i + 1) % 5} ${i + 1}`),
       );
     },
-    2 * limitMs,
+    2 * timeoutMs,
   );
 });

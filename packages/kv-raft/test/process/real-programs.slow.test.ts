@@ -13,14 +13,14 @@ import type { Ran } from '../support/programs.js';
 const cluster = sharedCluster();
 const { plan } = cluster;
 
-function etcdctl(...words: string[]): Promise<Ran> {
+function etcdctl(...args: string[]): Promise<Ran> {
   const endpoints = plan.map((member) => member.url).join(',');
-  return run('etcdctl', ['--endpoints', endpoints, ...words], { ETCDCTL_API: '2' });
+  return run('etcdctl', ['--endpoints', endpoints, ...args], { ETCDCTL_API: '2' });
 }
 
 describe.runIf(etcdctlFound)('etcdctl', () => {
   it('sets, gets, lists, creates, updates and removes keys', async () => {
-    const told = [
+    const results = [
       await etcdctl('set', '/app/color', 'blue'),
       await etcdctl('get', '/app/color'),
       await etcdctl('-o', 'extended', 'get', '--quorum', '/app/color'),
@@ -36,51 +36,57 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
       await etcdctl('rm', '--recursive', '/app'),
     ];
 
-    expect(told.map(({ code, stdout, stderr }) => [code, maskIndexes(stdout + stderr)])).toEqual([
-      [0, 'blue\n'],
-      [0, 'blue\n'],
-      [0, 'Key: /app/color\nCreated-Index: N\nModified-Index: N\nTTL: 0\nIndex: N\n\nblue\n'],
-      [0, '7\n'],
-      [4, 'Error:  105: Key already exists (/app/size) [N]\n'],
-      [0, '9\n'],
-      [4, 'Error:  100: Key not found (/app/none) [N]\n'],
-      [0, ''],
-      [0, '/app/color\n/app/empty/\n/app/size\n'],
-      [0, 'PrevNode.Value: 9\n'],
-      [0, ''],
-      [4, 'Error:  100: Key not found (/app/size) [N]\n'],
-      [0, ''],
-    ]);
+    expect(results.map(({ code, stdout, stderr }) => [code, maskIndexes(stdout + stderr)])).toEqual(
+      [
+        [0, 'blue\n'],
+        [0, 'blue\n'],
+        [0, 'Key: /app/color\nCreated-Index: N\nModified-Index: N\nTTL: 0\nIndex: N\n\nblue\n'],
+        [0, '7\n'],
+        [4, 'Error:  105: Key already exists (/app/size) [N]\n'],
+        [0, '9\n'],
+        [4, 'Error:  100: Key not found (/app/none) [N]\n'],
+        [0, ''],
+        [0, '/app/color\n/app/empty/\n/app/size\n'],
+        [0, 'PrevNode.Value: 9\n'],
+        [0, ''],
+        [4, 'Error:  100: Key not found (/app/size) [N]\n'],
+        [0, ''],
+      ],
+    );
   });
 
   it('swaps and removes keys conditionally', async () => {
     await etcdctl('set', '/lock', 'mine');
 
-    const wrong = await etcdctl('set', '--swap-with-value', 'yours', '/lock', 'stolen');
-    const right = await etcdctl('set', '--swap-with-value', 'mine', '/lock', 'still mine');
+    const failedSwap = await etcdctl('set', '--swap-with-value', 'yours', '/lock', 'stolen');
+    const swap = await etcdctl('set', '--swap-with-value', 'mine', '/lock', 'still mine');
     const removed = await etcdctl('rm', '--with-value', 'still mine', '/lock');
 
-    expect([wrong.code, maskIndexes(wrong.stderr)]).toEqual([
+    expect([failedSwap.code, maskIndexes(failedSwap.stderr)]).toEqual([
       4,
       'Error:  101: Compare failed ([yours != mine]) [N]\n',
     ]);
-    expect([right.code, right.stdout]).toEqual([0, 'still mine\n']);
+    expect([swap.code, swap.stdout]).toEqual([0, 'still mine\n']);
     expect(removed.code).toBe(0);
   });
 
   it('watches keys', async () => {
-    const watching = etcdctl('watch', '--recursive', '/watched');
+    const watchResult = etcdctl('watch', '--recursive', '/watched');
     // etcdctl does not report when its watch is established, so keep writing until it sees an event.
-    const done = watching.then(() => true);
+    const watchDone = watchResult.then(() => true);
     await poll(
       async () => {
         await form(plan[1]!.url, 'PUT', '/v2/keys/watched/key', 'value=seen');
-        return Promise.race([done, systemClock.sleep(50).then(() => undefined)]);
+        return Promise.race([watchDone, systemClock.sleep(50).then(() => undefined)]);
       },
       { what: 'etcdctl watch', timeoutMs: 15_000, clock: systemClock },
     );
 
-    expect(await watching).toEqual({ code: 0, stdout: '[set] /watched/key\nseen\n', stderr: '' });
+    expect(await watchResult).toEqual({
+      code: 0,
+      stdout: '[set] /watched/key\nseen\n',
+      stderr: '',
+    });
   });
 
   it('lists members and reports their health', async () => {
@@ -101,18 +107,18 @@ describe.runIf(etcdctlFound)('etcdctl', () => {
   it('adds, updates and removes a member', async () => {
     const added = await etcdctl('member', 'add', 'd', 'http://127.0.0.1:9');
     const id = /with ID (\w+) to cluster/.exec(added.stdout)?.[1] ?? '';
-    const moved = await etcdctl('member', 'update', id, 'http://127.0.0.1:8');
-    const unstarted = await etcdctl('member', 'list');
+    const updated = await etcdctl('member', 'update', id, 'http://127.0.0.1:8');
+    const listWithUnstarted = await etcdctl('member', 'list');
     const removed = await etcdctl('member', 'remove', id);
-    const again = await etcdctl('member', 'remove', id);
+    const secondRemoval = await etcdctl('member', 'remove', id);
 
     expect(added.stdout).toMatch(
       /^Added member named d .*\n\nETCD_NAME="d"\nETCD_INITIAL_CLUSTER=/,
     );
-    expect(moved.stdout).toBe(`Updated member with ID ${id} in cluster\n`);
-    expect(unstarted.stdout).toContain(`${id}[unstarted]: peerURLs=http://127.0.0.1:8\n`);
+    expect(updated.stdout).toBe(`Updated member with ID ${id} in cluster\n`);
+    expect(listWithUnstarted.stdout).toContain(`${id}[unstarted]: peerURLs=http://127.0.0.1:8\n`);
     expect(removed.stdout).toBe(`Removed member ${id} from cluster\n`);
-    expect(again.code).toBe(1);
+    expect(secondRemoval.code).toBe(1);
   });
 });
 
@@ -139,26 +145,26 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
     try {
       const endpoints = await poll(
         async () => {
-          const answer = await get(url, '/v2/config/local/proxy').catch(() => undefined);
-          return answer?.body.includes('http://') === true ? answer.body : undefined;
+          const response = await get(url, '/v2/config/local/proxy').catch(() => undefined);
+          return response?.body.includes('http://') === true ? response.body : undefined;
         },
         { what: 'the proxy', timeoutMs: 20_000, clock: systemClock },
       );
       // The real proxy withholds response headers until there is a body, so watch from an index
       // instead of waiting for them.
       const { headers } = await get(url, '/v2/keys?quorum=true');
-      const next = Number(headers['x-etcd-index']) + 1;
-      const watching = get(url, `/v2/keys/p?wait=true&waitIndex=${next}`);
+      const nextIndex = Number(headers['x-etcd-index']) + 1;
+      const watchResult = get(url, `/v2/keys/p?wait=true&waitIndex=${nextIndex}`);
       const put = await form(url, 'PUT', '/v2/keys/p', 'value=through');
-      const event = parsed(await watching);
-      const read = await get(plan[2]!.url, '/v2/keys/p?quorum=true');
+      const event = parsed(await watchResult);
+      const readResponse = await get(plan[2]!.url, '/v2/keys/p?quorum=true');
 
       expect((JSON.parse(endpoints) as { endpoints: string[] }).endpoints.sort()).toEqual(
         plan.map((member) => member.url).sort(),
       );
       expect(put.status).toBe(201);
       expect(event.node?.value).toBe('through');
-      expect(parsed(read).node?.value).toBe('through');
+      expect(parsed(readResponse).node?.value).toBe('through');
     } finally {
       await endChild(proxy, 'SIGKILL');
     }
@@ -167,23 +173,26 @@ describe.runIf(etcdFound)('a real etcd proxy', () => {
 
 describe.runIf(etcdFound)('a real etcd configured as a peer', () => {
   it('is rejected with a log message, and both servers keep running', async () => {
-    const [ours, theirs] = await planCluster(join(cluster.folder, 'mixed'), ['ours', 'theirs']);
-    const words = theirs!.words.map((word) => word.replace(/^-(?=[a-z])/, '--'));
-    const etcd = spawn('etcd', [...words, '--enable-v2'], {
+    const [corralPlan, etcdPlan] = await planCluster(join(cluster.folder, 'mixed'), [
+      'ours',
+      'theirs',
+    ]);
+    const args = etcdPlan!.words.map((arg) => arg.replace(/^-(?=[a-z])/, '--'));
+    const etcd = spawn('etcd', [...args, '--enable-v2'], {
       stdio: ['ignore', 'ignore', 'pipe'],
       env: cleanEnvironment(),
     });
-    let theirLog = '';
-    etcd.stderr.on('data', (data: Buffer) => (theirLog += data.toString('utf8')));
-    await using etcd2 = spawnEtcd2(ours!.words);
+    let etcdLog = '';
+    etcd.stderr.on('data', (data: Buffer) => (etcdLog += data.toString('utf8')));
+    await using etcd2 = spawnEtcd2(corralPlan!.words);
     try {
       const line = await etcd2.logged('a real etcd member is trying to join this cluster');
-      await poll(() => (theirLog.includes(ours!.peerUrl.slice(7)) ? true : undefined), {
+      await poll(() => (etcdLog.includes(corralPlan!.peerUrl.slice(7)) ? true : undefined), {
         what: 'the real etcd to log the failed peer',
         timeoutMs: 15_000,
         clock: systemClock,
       });
-      const leader = await get(ours!.url, '/v2/members/leader');
+      const leader = await get(corralPlan!.url, '/v2/members/leader');
 
       expect(line.msg).toContain(
         'share discovery, proxies and clients, but cannot be members of the same cluster',

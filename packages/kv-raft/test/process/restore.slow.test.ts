@@ -28,19 +28,19 @@ import { etcdFound, etcdctlFound, ownEtcdctl, run, startEtcd } from '../support/
 import type { Ran } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
-function snapshot(...words: string[]): Promise<Ran> {
-  return run(ownEtcdctl, ['snapshot', ...words], { ETCDCTL_API: '3' });
+function etcdctlSnapshot(...args: string[]): Promise<Ran> {
+  return run(ownEtcdctl, ['snapshot', ...args], { ETCDCTL_API: '3' });
 }
 
 /** Runs the restore command that etcdctl would spawn, but in this process. */
-async function restoreHere(path: string, ...flags: string[]): Promise<Ran> {
+async function restoreInProcess(path: string, ...flags: string[]): Promise<Ran> {
   let stderr = '';
   const code = await runRestore([...flags, path], (text) => (stderr += text));
   return { code, stdout: '', stderr };
 }
 
 /** Writes keys with a partly compacted history, a lease and a user. */
-async function fill(client: V3Client): Promise<void> {
+async function populateV3(client: V3Client): Promise<void> {
   for (const value of ['1', '2', '3']) await client.call('put', { key: 'a', value });
   await client.call('leaseGrant', { id: 7n, ttl: 900 });
   await client.call('put', { key: 'leased', value: 'x', lease: 7n });
@@ -52,65 +52,69 @@ async function fill(client: V3Client): Promise<void> {
 }
 
 /** Reads everything that a client can observe of the data from `populateV3`. */
-async function seen(client: V3Client): Promise<unknown> {
-  const everything = { key: '\0', rangeEnd: '\0' };
-  const { header, kvs } = await client.call('range', everything);
-  const past = await client.call('range', { ...everything, revision: 4 });
-  const tooOld = await client.call('range', { ...everything, revision: 2 }).catch(String);
+async function readV3State(client: V3Client): Promise<unknown> {
+  const allKeys = { key: '\0', rangeEnd: '\0' };
+  const { header, kvs } = await client.call('range', allKeys);
+  const historical = await client.call('range', { ...allKeys, revision: 4 });
+  const tooOld = await client.call('range', { ...allKeys, revision: 2 }).catch(String);
   const lease = await client.call('leaseTimeToLive', { id: 7n, keys: true });
   const { users } = await client.call('userList', {});
   const { grantedTtl, keys } = lease;
-  return { revision: header?.revision, kvs, past: past.kvs, tooOld, grantedTtl, keys, users };
+  return { revision: header?.revision, kvs, past: historical.kvs, tooOld, grantedTtl, keys, users };
 }
 
 let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
-let file: string;
+let snapshotPath: string;
 beforeAll(async () => {
   directory = await temporaryDirectory();
-  file = join(directory.path, 'ours.db');
+  snapshotPath = join(directory.path, 'ours.db');
 });
 afterAll(() => directory[Symbol.asyncDispose]());
 
 async function restore(
   path: string,
   members: readonly ClusterMember[],
-  all = members,
+  allMembers = members,
 ): Promise<void> {
-  const cluster = all.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+  const cluster = allMembers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
   for (const [i, { name, peerUrl }] of members.entries()) {
-    const own = ['--name', name, '--initial-advertise-peer-urls', peerUrl];
-    const place = ['--data-dir', join(directory.path, name), '--initial-cluster', cluster];
-    const flags = [...own, ...place];
-    const ran = await (i === 0 ? snapshot('restore', path, ...flags) : restoreHere(path, ...flags));
-    expect([ran.code, ran.stdout], ran.stderr).toEqual([0, '']);
-    expect(ran.stderr).toContain('"msg":"restored snapshot"');
+    const memberArgs = ['--name', name, '--initial-advertise-peer-urls', peerUrl];
+    const clusterArgs = ['--data-dir', join(directory.path, name), '--initial-cluster', cluster];
+    const flags = [...memberArgs, ...clusterArgs];
+    const result = await (i === 0
+      ? etcdctlSnapshot('restore', path, ...flags)
+      : restoreInProcess(path, ...flags));
+    expect([result.code, result.stdout], result.stderr).toEqual([0, '']);
+    expect(result.stderr).toContain('"msg":"restored snapshot"');
   }
 }
 
 async function startAll(
   members: readonly ClusterMember[],
-  ...more: string[]
+  ...extraArgs: string[]
 ): Promise<AsyncDisposable & { readonly members: readonly ClusterMember[] }> {
-  const started = members.map(({ words }) => spawnEtcd2([...words, '--enable-v3', ...more]));
-  const end = async (): Promise<void> => {
-    for (const one of started) await one[Symbol.asyncDispose]();
+  const servers = members.map(({ words: args }) =>
+    spawnEtcd2([...args, '--enable-v3', ...extraArgs]),
+  );
+  const stopAll = async (): Promise<void> => {
+    for (const server of servers) await server[Symbol.asyncDispose]();
   };
   try {
-    for (const one of started) await one.logged('ready to serve client requests');
+    for (const server of servers) await server.logged('ready to serve client requests');
   } catch (error) {
-    await end();
+    await stopAll();
     throw error;
   }
-  return { members, [Symbol.asyncDispose]: end };
+  return { members, [Symbol.asyncDispose]: stopAll };
 }
 
 /** Lists every key under a node as "path value". */
-function valuesIn({ key = '/', value, nodes = [] }: V2Node): readonly string[] {
-  return [...(value === undefined ? [] : [`${key} ${value}`]), ...nodes.flatMap(valuesIn)];
+function listValues({ key = '/', value, nodes = [] }: V2Node): readonly string[] {
+  return [...(value === undefined ? [] : [`${key} ${value}`]), ...nodes.flatMap(listValues)];
 }
 
 describe('seeding a new cluster', () => {
-  let whole: { readonly v3: unknown; readonly v2: Served };
+  let sourceState: { readonly v3: unknown; readonly v2: Served };
 
   it('restores v2 and v3 data from the backup of a running member', async () => {
     const dataDir = join(directory.path, 'running');
@@ -118,62 +122,65 @@ describe('seeding a new cluster', () => {
     const url = source.clientUrls[0]!;
     await settled(url);
     using client = new V3Client(url);
-    await fill(client);
+    await populateV3(client);
     await fillV2(url, 0);
-    const [before, v2Before] = [await seen(client), await served(url)];
-    whole = { v3: before, v2: v2Before };
-    const saved = await snapshot('save', file, `--endpoints=${url}`);
-    expect(saved.code, saved.stderr).toBe(0);
-    const copy = join(directory.path, 'copy');
-    const backedUp = await runBackup(
-      ['--data-dir', dataDir, '--backup-dir', copy],
+    const [before, v2Before] = [await readV3State(client), await served(url)];
+    sourceState = { v3: before, v2: v2Before };
+    const saveResult = await etcdctlSnapshot('save', snapshotPath, `--endpoints=${url}`);
+    expect(saveResult.code, saveResult.stderr).toBe(0);
+    const backupDir = join(directory.path, 'copy');
+    const backupExitCode = await runBackup(
+      ['--data-dir', dataDir, '--backup-dir', backupDir],
       () => undefined,
     );
     await source.stop({ graceMs: 0 });
     const members = await planCluster(directory.path, ['x', 'y', 'z']);
 
     // A restored member and members that use --initial-data must form one cluster.
-    await restore(copy, members.slice(0, 1), members);
-    await using cluster = await startAll(members, '--initial-data', copy);
+    await restore(backupDir, members.slice(0, 1), members);
+    await using cluster = await startAll(members, '--initial-data', backupDir);
 
-    const first = v2Before.tree.nodes![0]!.createdIndex!;
-    const past = `/v2/keys/app?wait=true&recursive=true&waitIndex=${first}`;
+    const firstIndex = v2Before.tree.nodes![0]!.createdIndex!;
+    const watchPath = `/v2/keys/app?wait=true&recursive=true&waitIndex=${firstIndex}`;
     for (const member of cluster.members) {
       using restored = new V3Client(member.url);
-      expect(await seen(restored)).toEqual(before);
+      expect(await readV3State(restored)).toEqual(before);
       expect((await served(member.url)).tree).toEqual(v2Before.tree);
-      expect(parsed(await get(member.url, past)).node?.createdIndex).toBe(first);
+      expect(parsed(await get(member.url, watchPath)).node?.createdIndex).toBe(firstIndex);
     }
-    const { url: last } = members[2]!;
-    const written = await form(last, 'PUT', '/v2/keys/later', 'value=1');
-    const alice = { Authorization: `Basic ${btoa('alice:pw')}` };
+    const { url: lastUrl } = members[2]!;
+    const putResponse = await form(lastUrl, 'PUT', '/v2/keys/later', 'value=1');
+    const aliceHeaders = { Authorization: `Basic ${btoa('alice:pw')}` };
     const path = '/v2/auth/users/alice';
-    const user = await exchange(last, { method: 'GET', path, headers: alice });
-    expect(backedUp).toBe(0);
-    expect(parsed(written).node!.createdIndex).toBeGreaterThan(v2Before.index);
-    expect(JSON.parse(user.body)).toMatchObject({ user: 'alice', roles: [{ role: 'app' }] });
+    const userResponse = await exchange(lastUrl, { method: 'GET', path, headers: aliceHeaders });
+    expect(backupExitCode).toBe(0);
+    expect(parsed(putResponse).node!.createdIndex).toBeGreaterThan(v2Before.index);
+    expect(JSON.parse(userResponse.body)).toMatchObject({
+      user: 'alice',
+      roles: [{ role: 'app' }],
+    });
   });
 
   it.runIf(etcdFound && etcdctlFound)(
     'exports the same backup in a form that a real etcd can restore',
     async () => {
-      const folder = join(directory.path, 'for-etcd');
-      mkdirSync(folder);
-      const tools = { clock: systemClock, logger: silentLogger };
-      const files = await writeForEtcd(join(directory.path, 'copy'), folder, tools);
+      const dir = join(directory.path, 'for-etcd');
+      mkdirSync(dir);
+      const deps = { clock: systemClock, logger: silentLogger };
+      const files = await writeForEtcd(join(directory.path, 'copy'), dir, deps);
       const dataDir = join(directory.path, 'etcd');
       const flags = ['snapshot', 'restore', files.snapshot!, '--data-dir', dataDir];
       expect(await run('etcdctl', flags, { ETCDCTL_API: '3' })).toMatchObject({ code: 0 });
       await using etcd = await startEtcd(['--data-dir', dataDir]);
       const { path, hidden } = files.v2Keys!;
-      const named = hidden.flatMap((key) => ['--hidden', key]);
-      const words = ['--no-sync', '--endpoints', etcd.url, 'import', '--snap', path, ...named];
-      expect(await run(ownEtcdctl, words)).toMatchObject({ code: 0 });
+      const hiddenArgs = hidden.flatMap((key) => ['--hidden', key]);
+      const args = ['--no-sync', '--endpoints', etcd.url, 'import', '--snap', path, ...hiddenArgs];
+      expect(await run(ownEtcdctl, args)).toMatchObject({ code: 0 });
 
-      const later = join(folder, 'later');
-      mkdirSync(later);
+      const laterDir = join(dir, 'later');
+      mkdirSync(laterDir);
       const clock = { ...systemClock, wallTime: () => systemClock.wallTime() + 3_100_000_000_000 };
-      await writeForEtcd(join(directory.path, 'copy'), later, { ...tools, clock });
+      await writeForEtcd(join(directory.path, 'copy'), laterDir, { ...deps, clock });
 
       using client = new V3Client(etcd.url);
       // Directories are not imported, so a key inherits its directory's expiration.
@@ -181,10 +188,10 @@ describe('seeding a new cluster', () => {
         /"lease":\{.*"below":\{"Value":"x","ExpireTime":"2/,
       );
       // Keys that expired while no cluster was running are not exported.
-      expect(readFileSync(join(later, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
+      expect(readFileSync(join(laterDir, 'v2-keys.json'), 'utf8')).not.toContain('"lease"');
       expect(files.hasV2Users).toBe(true);
-      expect(await seen(client)).toEqual(whole.v3);
-      expect(valuesIn((await served(etcd.url)).tree)).toEqual(valuesIn(whole.v2.tree));
+      expect(await readV3State(client)).toEqual(sourceState.v3);
+      expect(listValues((await served(etcd.url)).tree)).toEqual(listValues(sourceState.v2.tree));
       expect(parsed(await get(etcd.url, '/v2/keys/_hidden')).node?.value).toBe('h');
     },
   );
@@ -192,11 +199,11 @@ describe('seeding a new cluster', () => {
   it.runIf(etcdFound)('restores the snapshot of a real etcd', async () => {
     await using source = await startEtcd();
     using client = new V3Client(source.url);
-    await fill(client);
-    const before = await seen(client);
+    await populateV3(client);
+    const before = await readV3State(client);
     const path = join(directory.path, 'real.db');
-    const saved = await snapshot('save', path, `--endpoints=${source.url}`);
-    expect(saved.code, saved.stderr).toBe(0);
+    const saveResult = await etcdctlSnapshot('save', path, `--endpoints=${source.url}`);
+    expect(saveResult.code, saveResult.stderr).toBe(0);
     const members = await planCluster(directory.path, ['a', 'b', 'c']);
 
     await restore(path, members);
@@ -204,79 +211,90 @@ describe('seeding a new cluster', () => {
 
     for (const { url } of cluster.members) {
       using restored = new V3Client(url);
-      expect(await seen(restored)).toEqual(before);
+      expect(await readV3State(restored)).toEqual(before);
     }
-    using last = new V3Client(members[2]!.url);
-    await last.call('authEnable', {});
-    const { token } = await last.call('authenticate', { name: 'root', password: 'pw' });
-    const { header } = await last.call('put', { key: 'new' }, { token });
+    using lastClient = new V3Client(members[2]!.url);
+    await lastClient.call('authEnable', {});
+    const { token } = await lastClient.call('authenticate', { name: 'root', password: 'pw' });
+    const { header } = await lastClient.call('put', { key: 'new' }, { token });
     const { revision } = before as { readonly revision: number };
     expect(header?.revision).toBe(revision + 1);
   });
 });
 
 describe('--initial-data and snapshot restore', () => {
-  const place = (name: string): string => join(directory.path, name);
-  const to = (name: string): string => `--data-dir=${place(name)}`;
+  const tempPath = (name: string): string => join(directory.path, name);
+  const dataDirArg = (name: string): string => `--data-dir=${tempPath(name)}`;
 
   it.each([
     [
       'that does not exist',
-      () => place('none'),
+      () => tempPath('none'),
       /cannot initialize the cluster from .* no such file/,
     ],
     [
       'with v3 keys if the v3 API is disabled',
-      () => file,
+      () => snapshotPath,
       /contains v3 keys: start all .* -enable-v3/,
     ],
-  ])('rejects initial data %s, and creates no member', async (_why, path, message) => {
-    const started = startOn(place('refused'), ['--initial-data', path()]);
+  ])('rejects initial data %s, and creates no member', async (_scenario, path, message) => {
+    const startPromise = startOn(tempPath('refused'), ['--initial-data', path()]);
 
-    await expect(started).rejects.toMatchObject({
+    await expect(startPromise).rejects.toMatchObject({
       code: 'E_INITIAL_DATA',
       message: expect.stringMatching(message) as string,
     });
-    expect(existsSync(join(place('refused'), 'member'))).toBe(false);
+    expect(existsSync(join(tempPath('refused'), 'member'))).toBe(false);
   });
 
   it('derives the cluster ID from the data, so members with different data cannot join each other', async () => {
-    const begun = async (name: string, ...words: string[]): Promise<string> => {
+    const restoreClusterId = async (name: string, ...args: string[]): Promise<string> => {
       let log = '';
-      const code = await runRestore([to(name), ...words], (text) => (log += text));
+      const code = await runRestore([dataDirArg(name), ...args], (text) => (log += text));
       expect(code, log).toBe(0);
       return /"clusterId":"(\w+)"/.exec(log)![1]!;
     };
-    const backup = place('copy');
-    const first = await begun('first', backup);
+    const backup = tempPath('copy');
+    const firstClusterId = await restoreClusterId('first', backup);
 
-    expect(await begun('second', backup)).toBe(first);
-    expect(await begun('without', file)).not.toBe(first);
+    expect(await restoreClusterId('second', backup)).toBe(firstClusterId);
+    expect(await restoreClusterId('without', snapshotPath)).not.toBe(firstClusterId);
   });
 
   it('bumps the revision, so that watches from the old cluster are canceled', async () => {
-    const bump = ['--bump-revision', '1000000000', '--mark-compacted'];
-    const ran = await snapshot('restore', file, to('bumped'), ...bump);
-    const begun = ['--enable-v3', '--initial-data', file, '--bump-revision', '1000000000'];
+    const bumpArgs = ['--bump-revision', '1000000000', '--mark-compacted'];
+    const result = await etcdctlSnapshot(
+      'restore',
+      snapshotPath,
+      dataDirArg('bumped'),
+      ...bumpArgs,
+    );
+    const initialDataArgs = [
+      '--enable-v3',
+      '--initial-data',
+      snapshotPath,
+      '--bump-revision',
+      '1000000000',
+    ];
     const members = [
-      await startOn(place('bumped'), ['--enable-v3']),
-      await startOn(place('begun'), begun),
+      await startOn(tempPath('bumped'), ['--enable-v3']),
+      await startOn(tempPath('begun'), initialDataArgs),
     ];
 
-    expect(ran.code, ran.stderr).toBe(0);
+    expect(result.code, result.stderr).toBe(0);
     for (const member of members) {
       using client = new V3Client(member.clientUrls[0]!);
       const watch = client.open('watch');
       watch.send({ createRequest: { key: 'a', startRevision: 100 } });
       await watch.next();
-      const end = await watch.next();
-      expect(end).toMatchObject({ canceled: true });
-      expect(end!.compactRevision).toBeGreaterThan(1_000_000_000);
+      const cancellation = await watch.next();
+      expect(cancellation).toMatchObject({ canceled: true });
+      expect(cancellation!.compactRevision).toBeGreaterThan(1_000_000_000);
       expect((await client.call('range', { key: 'a' })).kvs).toMatchObject([{ value: '3' }]);
-      const saved = join(directory.path, 'bumped.db');
-      await snapshot('save', saved, '--endpoints', member.clientUrls[0]!);
-      const status = await snapshot('status', saved, '--write-out=json');
-      expect(JSON.parse(status.stdout)).toMatchObject({ revision: end!.compactRevision });
+      const savedPath = join(directory.path, 'bumped.db');
+      await etcdctlSnapshot('save', savedPath, '--endpoints', member.clientUrls[0]!);
+      const status = await etcdctlSnapshot('status', savedPath, '--write-out=json');
+      expect(JSON.parse(status.stdout)).toMatchObject({ revision: cancellation!.compactRevision });
       await member.stop({ graceMs: 0 });
     }
   });
@@ -285,51 +303,51 @@ describe('--initial-data and snapshot restore', () => {
     [['--bump-revision', '7'], '--bump-revision needs --mark-compacted'],
     [['--mark-compacted'], '--mark-compacted needs --bump-revision N'],
     [['--bump-revision=-1', '--mark-compacted'], 'invalid value "-1" for --bump-revision'],
-  ])('rejects %j', async (words, why) => {
-    const ran = await restoreHere(file, to('never'), ...words);
+  ])('rejects %j', async (args, message) => {
+    const result = await restoreInProcess(snapshotPath, dataDirArg('never'), ...args);
 
-    expect(ran.code).toBe(2);
-    expect(ran.stderr).toContain(why);
-    expect(existsSync(place('never'))).toBe(false);
+    expect(result.code).toBe(2);
+    expect(result.stderr).toContain(message);
+    expect(existsSync(tempPath('never'))).toBe(false);
   });
 
   it('does not overwrite an existing directory', async () => {
-    const ran = await snapshot('restore', file, `--data-dir=${directory.path}`);
+    const result = await etcdctlSnapshot('restore', snapshotPath, `--data-dir=${directory.path}`);
 
-    expect([ran.code, ran.stdout]).toEqual([1, '']);
-    expect(ran.stderr).toMatch(
+    expect([result.code, result.stdout]).toEqual([1, '']);
+    expect(result.stderr).toMatch(
       /^Error: data-dir ".*" exists\. Use --data-dir to specify a new directory\n$/,
     );
     expect(existsSync(join(directory.path, 'member'))).toBe(false);
   });
 
   it('rejects a corrupt, truncated, missing or unrelated file, and leaves nothing behind', async () => {
-    const damaged = place('damaged.db');
-    copyFileSync(file, damaged);
-    writeFileSync(damaged, 'x', { flag: 'r+' });
-    const cut = place('cut.db');
-    copyFileSync(file, cut);
-    truncateSync(cut, 8192);
-    const other = place('other.db');
-    writeFileSync(other, 'x'.repeat(9000));
-    const left = readdirSync(directory.path);
+    const corruptPath = tempPath('damaged.db');
+    copyFileSync(snapshotPath, corruptPath);
+    writeFileSync(corruptPath, 'x', { flag: 'r+' });
+    const truncatedPath = tempPath('cut.db');
+    copyFileSync(snapshotPath, truncatedPath);
+    truncateSync(truncatedPath, 8192);
+    const nonDatabasePath = tempPath('other.db');
+    writeFileSync(nonDatabasePath, 'x'.repeat(9000));
+    const filesBefore = readdirSync(directory.path);
 
-    const told = async (path: string, ...flags: string[]): Promise<string> => {
-      const { code, stderr } = await restoreHere(path, ...flags, to('never'));
+    const tryRestore = async (path: string, ...flags: string[]): Promise<string> => {
+      const { code, stderr } = await restoreInProcess(path, ...flags, dataDirArg('never'));
       return `${code} ${stderr}`;
     };
 
-    const answers = await Promise.all([
-      told(damaged),
-      told(cut),
-      told(cut, '--skip-hash-check'),
-      told(other, '--skip-hash-check'),
-      told(place('none')),
-      told(file, '--name=x', '--initial-cluster=y=http://127.0.0.1:1'),
+    const outputs = await Promise.all([
+      tryRestore(corruptPath),
+      tryRestore(truncatedPath),
+      tryRestore(truncatedPath, '--skip-hash-check'),
+      tryRestore(nonDatabasePath, '--skip-hash-check'),
+      tryRestore(tempPath('none')),
+      tryRestore(snapshotPath, '--name=x', '--initial-cluster=y=http://127.0.0.1:1'),
     ]);
-    const unnamed = await snapshot('restore', to('never'));
+    const withoutPath = await etcdctlSnapshot('restore', dataDirArg('never'));
 
-    expect(answers).toEqual([
+    expect(outputs).toEqual([
       expect.stringMatching(/^1 Error: .* its SHA-256 checksum does not match/),
       expect.stringMatching(/^1 Error: snapshot missing hash but --skip-hash-check=false/),
       expect.stringMatching(/^1 Error: .* it is truncated/),
@@ -337,33 +355,33 @@ describe('--initial-data and snapshot restore', () => {
       expect.stringMatching(/^1 Error: open .*none: no such file or directory\n/),
       expect.stringMatching(/^1 Error: couldn't find local name "x" in the initial cluster/),
     ]);
-    expect([unnamed.code, unnamed.stderr]).toEqual([
+    expect([withoutPath.code, withoutPath.stderr]).toEqual([
       128,
       'Error: snapshot restore requires exactly one argument\n',
     ]);
-    expect(readdirSync(directory.path)).toEqual(left);
+    expect(readdirSync(directory.path)).toEqual(filesBefore);
   });
 
   it('restores a file without a hash with --skip-hash-check, into a separate WAL directory', async () => {
-    const copy = place('copy.db');
-    copyFileSync(file, copy);
-    truncateSync(copy, statSync(copy).size - 32);
+    const hashlessPath = tempPath('copy.db');
+    copyFileSync(snapshotPath, hashlessPath);
+    truncateSync(hashlessPath, statSync(hashlessPath).size - 32);
 
-    const ran = await restoreHere(
-      copy,
+    const result = await restoreInProcess(
+      hashlessPath,
       '--skip-hash-check',
-      to('bare'),
-      `--wal-dir=${place('log')}`,
+      dataDirArg('bare'),
+      `--wal-dir=${tempPath('log')}`,
     );
     // A member that already has data ignores --initial-data, so that path need not exist anymore.
     const log = new RecordingLog();
-    const words = ['--enable-v3', '--wal-dir', place('log'), '--initial-data', place('none')];
-    const member = await startOn(place('bare'), words, log);
+    const args = ['--enable-v3', '--wal-dir', tempPath('log'), '--initial-data', tempPath('none')];
+    const member = await startOn(tempPath('bare'), args, log);
     using client = new V3Client(member.clientUrls[0]!);
     const { kvs } = await client.call('range', { key: '\0', rangeEnd: '\0' });
     await member.stop({ graceMs: 0 });
 
-    expect(ran.code, ran.stderr).toBe(0);
+    expect(result.code, result.stderr).toBe(0);
     expect(kvs.map(({ key }) => key)).toEqual(['a', 'leased']);
     expect(log.lines.map(({ message }) => message)).toContain(
       '-initial-data is ignored: this member already has data',

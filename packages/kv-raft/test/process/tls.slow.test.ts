@@ -13,14 +13,14 @@ it.runIf(opensslFound)('serves clients over TLS from the built etcd2', async () 
   const { cert, key } = ca.issue('node');
   const [plan] = await planCluster(directory.path, ['one']);
   const url = plan!.url.replace('http:', 'https:');
-  const words = plan!.words.map((word) => (word === plan!.url ? url : word));
-  await using etcd2 = spawnEtcd2([...words, '-cert-file', cert, '-key-file', key]);
+  const args = plan!.words.map((arg) => (arg === plan!.url ? url : arg));
+  await using etcd2 = spawnEtcd2([...args, '-cert-file', cert, '-key-file', key]);
   await etcd2.logged('ready to serve client requests');
   const connections = new Connections({ ca: [readFileSync(ca.cert, 'utf8')] });
 
-  const version = { method: 'GET', path: '/version', timeoutMs: 20_000 } as const;
-  const answer = await connections.exchange(url, version);
+  const versionRequest = { method: 'GET', path: '/version', timeoutMs: 20_000 } as const;
+  const result = await connections.exchange(url, versionRequest);
   connections.close();
 
-  expect(answer).toMatchObject({ ok: true, answer: { status: 200 } });
+  expect(result).toMatchObject({ ok: true, answer: { status: 200 } });
 });

@@ -12,25 +12,25 @@ import { settled, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, endChild, etcdFound } from '../support/programs.js';
 import { V3Client } from '../support/v3-client.js';
 
-const ownEtcd = join(import.meta.dirname, '../../bin/etcd.js');
+const corralEtcd = join(import.meta.dirname, '../../bin/etcd.js');
 /** Longer than the election timeout. */
-const silentMs = 2_500;
-const soon = { timeoutMs: 30_000, clock: systemClock };
+const pauseMs = 2_500;
+const pollOptions = { timeoutMs: 30_000, clock: systemClock };
 
-type Start = (words: readonly string[]) => ChildProcess;
+type StartServer = (args: readonly string[]) => ChildProcess;
 
-const startOurs: Start = (words) => spawnEtcd2(words, {}, ownEtcd).child;
-const startReal: Start = (words) =>
-  spawn('etcd', words, { stdio: 'ignore', env: cleanEnvironment() });
+const startCorral: StartServer = (args) => spawnEtcd2(args, {}, corralEtcd).child;
+const startRealEtcd: StartServer = (args) =>
+  spawn('etcd', args, { stdio: 'ignore', env: cleanEnvironment() });
 
-async function startThree(start: Start) {
+async function startCluster(start: StartServer) {
   const directory = await temporaryDirectory();
   const plan = await planCluster(directory.path, ['a', 'b', 'c']);
-  const flags = (words: readonly string[]): string[] => [
-    ...words.map((word) => word.replace(/^-(?=[a-z])/, '--')),
+  const toEtcdArgs = (args: readonly string[]): string[] => [
+    ...args.map((arg) => arg.replace(/^-(?=[a-z])/, '--')),
     '--enable-v2',
   ];
-  const started = plan.map(({ words }) => start(flags(words)));
+  const started = plan.map(({ words: args }) => start(toEtcdArgs(args)));
   onTestFinished(async () => {
     await Promise.all(started.map((child) => endChild(child, 'SIGKILL')));
     await directory[Symbol.asyncDispose]();
@@ -39,28 +39,28 @@ async function startThree(start: Start) {
   return { plan, started };
 }
 
-function outcome(asked: Promise<unknown>): Promise<string> {
-  return asked.then(
+function outcomeOf(request: Promise<unknown>): Promise<string> {
+  return request.then(
     () => 'done',
     (error: unknown) => (error as Error).message.replace('etcdserver: ', ''),
   );
 }
 
-let trials = 0;
+let probeCount = 0;
 
 /**
  * Adds an unreachable learner and removes it again. Each call uses a new address, because members
  * added with the same address within one second get the same ID.
  */
-async function trial(client: V3Client): Promise<string> {
-  trials += 1;
-  const peerUrls = [`http://127.0.${Math.floor(trials / 250)}.${(trials % 250) + 1}:9`];
-  const added = await outcome(client.call('memberAdd', { peerUrls, isLearner: true }));
-  if (added !== 'done') return added;
+async function probeMembershipChange(client: V3Client): Promise<string> {
+  probeCount += 1;
+  const peerUrls = [`http://127.0.${Math.floor(probeCount / 250)}.${(probeCount % 250) + 1}:9`];
+  const addOutcome = await outcomeOf(client.call('memberAdd', { peerUrls, isLearner: true }));
+  if (addOutcome !== 'done') return addOutcome;
   // Only one learner is allowed. If its removal failed, for example during an election, all later
   // probes would be rejected.
   await poll(async () => (await removeLearners(client)) || undefined, {
-    ...soon,
+    ...pollOptions,
     what: 'the learner to be removed',
   });
   return 'done';
@@ -69,47 +69,51 @@ async function trial(client: V3Client): Promise<string> {
 async function removeLearners(client: V3Client): Promise<boolean> {
   const { members } = await client.call('memberList', {});
   const learners = members.filter(({ isLearner }) => isLearner);
-  const removed = learners.map(({ id }) => outcome(client.call('memberRemove', { id })));
-  return (await Promise.all(removed)).every((one) => one === 'done');
+  const removals = learners.map(({ id }) => outcomeOf(client.call('memberRemove', { id })));
+  return (await Promise.all(removals)).every((result) => result === 'done');
 }
 
-function untilTrial(client: V3Client, wanted: string): Promise<true> {
-  const what = `"${wanted}" as the outcome of a membership change`;
-  return poll(async () => ((await trial(client)) === wanted ? true : undefined), { ...soon, what });
+function waitForProbeOutcome(client: V3Client, expected: string): Promise<true> {
+  const description = `"${expected}" as the outcome of a membership change`;
+  return poll(async () => ((await probeMembershipChange(client)) === expected ? true : undefined), {
+    ...pollOptions,
+    what: description,
+  });
 }
 
 /**
  * Waits until the survivors have noticed the loss and have a leader, since the stopped member may
  * have been the leader.
  */
-async function untilRefused(client: V3Client): Promise<void> {
-  await untilTrial(client, 'unhealthy cluster');
+async function waitUntilUnhealthy(client: V3Client): Promise<void> {
+  await waitForProbeOutcome(client, 'unhealthy cluster');
   const write = () => client.call('put', { key: 'k', value: 'u' });
-  await poll(async () => ((await outcome(write())) === 'done' ? true : undefined), {
-    ...soon,
+  await poll(async () => ((await outcomeOf(write())) === 'done' ? true : undefined), {
+    ...pollOptions,
     what: 'the surviving members to accept a write',
   });
 }
 
 /** Tries membership changes and writes through both APIs. `stopped` is the member that is down. */
-async function tell([a, b, gone]: readonly ClusterMember[], client: V3Client) {
+async function runScenario([a, b, stopped]: readonly ClusterMember[], client: V3Client) {
   const members = await membersOf(a!.url);
-  const idOf = ({ name }: ClusterMember): string => members.find((one) => one.name === name)!.id;
+  const idOf = ({ name }: ClusterMember): string =>
+    members.find((member) => member.name === name)!.id;
   const remove = (member: ClusterMember): Promise<string> =>
-    outcome(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
+    outcomeOf(client.call('memberRemove', { id: BigInt(`0x${idOf(member)}`) }));
   const path = `/v2/members/${idOf(b!)}`;
   return {
     'remove a running member': await remove(b!),
     'remove a running member through v2': (await exchange(a!.url, { method: 'DELETE', path }))
       .status,
-    'add a member': await outcome(client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] })),
-    write: await outcome(client.call('put', { key: 'k', value: 'v' })),
-    'remove the stopped member': await remove(gone!),
-    'write again': await outcome(client.call('put', { key: 'k', value: 'w' })),
+    'add a member': await outcomeOf(client.call('memberAdd', { peerUrls: ['http://127.0.0.1:9'] })),
+    write: await outcomeOf(client.call('put', { key: 'k', value: 'v' })),
+    'remove the stopped member': await remove(stopped!),
+    'write again': await outcomeOf(client.call('put', { key: 'k', value: 'w' })),
   };
 }
 
-const told = {
+const expectedOutcomes = {
   'remove a running member': 'unhealthy cluster',
   'remove a running member through v2': 500,
   'add a member': 'unhealthy cluster',
@@ -121,34 +125,37 @@ const told = {
 it.runIf(etcdFound)(
   'etcd 3.4 rejects membership changes that would endanger the remaining quorum',
   async () => {
-    const { plan, started } = await startThree(startReal);
+    const { plan, started } = await startCluster(startRealEtcd);
     using client = new V3Client(plan[0]!.url);
-    await untilTrial(client, 'done');
+    await waitForProbeOutcome(client, 'done');
 
     await endChild(started[2]!, 'SIGKILL');
-    await untilRefused(client);
+    await waitUntilUnhealthy(client);
 
-    expect(await tell(plan, client)).toEqual(told);
+    expect(await runScenario(plan, client)).toEqual(expectedOutcomes);
   },
 );
 
 it('Corral rejects the same changes, and counts a paused member as healthy until it exits', async () => {
-  const { plan, started } = await startThree(startOurs);
-  using asker = new V3Client(plan[0]!.url);
-  await untilTrial(asker, 'done');
+  const { plan, started } = await startCluster(startCorral);
+  using firstClient = new V3Client(plan[0]!.url);
+  await waitForProbeOutcome(firstClient, 'done');
   // Pause a follower, because requests to a paused leader would block.
-  const { leader } = await asker.call('status', {});
-  const leads = (await membersOf(plan[0]!.url)).find(({ id }) => BigInt(`0x${id}`) === leader);
-  const first = plan.findIndex(({ name }) => name === leads?.name);
-  const [a, b, gone] = [0, 1, 2].map((i) => (first + i) % 3) as [number, number, number];
+  const { leader } = await firstClient.call('status', {});
+  const leaderMember = (await membersOf(plan[0]!.url)).find(
+    ({ id }) => BigInt(`0x${id}`) === leader,
+  );
+  const leaderIndex = plan.findIndex(({ name }) => name === leaderMember?.name);
+  const [a, b, stopped] = [0, 1, 2].map((i) => (leaderIndex + i) % 3) as [number, number, number];
   using client = new V3Client(plan[a]!.url);
 
-  const last = started[gone]!;
-  last.kill('SIGSTOP');
-  const since = systemClock.now();
-  while (systemClock.now() - since < silentMs) expect(await trial(client)).toBe('done');
-  await endChild(last, 'SIGKILL');
-  await untilRefused(client);
+  const pausedProcess = started[stopped]!;
+  pausedProcess.kill('SIGSTOP');
+  const pausedAt = systemClock.now();
+  while (systemClock.now() - pausedAt < pauseMs)
+    expect(await probeMembershipChange(client)).toBe('done');
+  await endChild(pausedProcess, 'SIGKILL');
+  await waitUntilUnhealthy(client);
 
-  expect(await tell([plan[a]!, plan[b]!, plan[gone]!], client)).toEqual(told);
+  expect(await runScenario([plan[a]!, plan[b]!, plan[stopped]!], client)).toEqual(expectedOutcomes);
 });

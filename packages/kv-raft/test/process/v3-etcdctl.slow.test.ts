@@ -16,14 +16,14 @@ const cluster = sharedCluster('--enable-v3');
 const { plan, processes } = cluster;
 
 /** Runs etcdctl with `members` as its endpoints, and returns its stdout. */
-async function etcdctl(at: readonly ClusterMember[], ...words: string[]): Promise<string> {
-  const endpoints = at.map(({ url }) => url).join(',');
+async function etcdctl(members: readonly ClusterMember[], ...args: string[]): Promise<string> {
+  const endpoints = members.map(({ url }) => url).join(',');
   const env = cleanEnvironment({ ETCDCTL_API: '3' });
-  const { stdout } = await run('etcdctl', ['--endpoints', endpoints, ...words], { env });
+  const { stdout } = await run('etcdctl', ['--endpoints', endpoints, ...args], { env });
   return stdout;
 }
 
-async function leaderPlace(): Promise<number> {
+async function findLeaderIndex(): Promise<number> {
   const states = await Promise.all(plan.map(({ url }) => get(url, '/v2/stats/self')));
   return states.findIndex(({ body }) => body.includes('StateLeader'));
 }
@@ -49,17 +49,19 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
     await etcdctl(plan, 'auth', 'enable');
     const clients = plan.map(({ url }) => new V3Client(url));
 
-    const seen: unknown[] = [];
+    const userLists: unknown[] = [];
     for (const client of clients) {
       const { token } = await client.call('authenticate', { name: 'root', password });
       // Some members may not have seen the token yet.
-      const lists = await Promise.all(clients.map((one) => one.call('userList', {}, { token })));
-      seen.push(...lists.map(({ users }) => users));
+      const lists = await Promise.all(
+        clients.map((peerClient) => peerClient.call('userList', {}, { token })),
+      );
+      userLists.push(...lists.map(({ users }) => users));
     }
     for (const client of clients) client[Symbol.dispose]();
     await etcdctl(plan, ...asRoot, 'auth', 'disable');
 
-    expect(seen).toEqual(Array.from({ length: 9 }, () => ['root']));
+    expect(userLists).toEqual(Array.from({ length: 9 }, () => ['root']));
     const paths = readdirSync(cluster.folder, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
@@ -70,13 +72,13 @@ describe.runIf(etcdctlFound)('etcdctl 3.4', () => {
 
   it('keeps all acknowledged writes and continues when the leader is killed', async () => {
     await etcdctl(plan, 'put', 'kept', 'before');
-    const dead = await leaderPlace();
+    const leaderIndex = await findLeaderIndex();
 
-    processes[dead]!.child.kill('SIGKILL');
-    const left = plan.filter((_member, place) => place !== dead);
+    processes[leaderIndex]!.child.kill('SIGKILL');
+    const survivors = plan.filter((_member, index) => index !== leaderIndex);
 
-    expect(await etcdctl(left, 'get', 'kept', '--print-value-only')).toBe('before\n');
-    expect(await etcdctl(left, 'put', 'kept', 'after')).toBe('OK\n');
-    expect(await etcdctl(left, 'get', 'kept', '--print-value-only')).toBe('after\n');
+    expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('before\n');
+    expect(await etcdctl(survivors, 'put', 'kept', 'after')).toBe('OK\n');
+    expect(await etcdctl(survivors, 'get', 'kept', '--print-value-only')).toBe('after\n');
   });
 });

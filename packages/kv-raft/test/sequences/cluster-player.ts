@@ -11,11 +11,11 @@ import type { Sequence } from './sequence.js';
 export class ClusterPlayer {
   readonly #url: string;
   /** Maps each placeholder in the sequence files to its actual value. */
-  readonly #names: Map<string, string>;
+  readonly #placeholders: Map<string, string>;
 
-  private constructor(url: string, names: Map<string, string>) {
+  private constructor(url: string, placeholders: Map<string, string>) {
     this.#url = url;
-    this.#names = names;
+    this.#placeholders = placeholders;
   }
 
   /** `url` is the client URL of any of the three members. */
@@ -23,64 +23,70 @@ export class ClusterPlayer {
     const members = await membersOf(url);
     const leader = JSON.parse((await get(url, '/v2/members/leader')).body) as ListedMember;
     const others = members.filter(({ id }) => id !== leader.id);
-    const names = new Map<string, string>();
+    const placeholders = new Map<string, string>();
     for (const [i, { id, name, peerURLs, clientURLs }] of [leader, ...others].entries()) {
-      const called = 'abc'.charAt(i);
-      names.set(`$url${called}`, clientURLs[0] ?? '');
-      names.set(`$id${called}`, id);
-      names.set(`$peer${called}`, peerURLs[0] ?? '');
-      names.set(`"name":"${called}"`, `"name":"${name}"`);
+      const letter = 'abc'.charAt(i);
+      placeholders.set(`$url${letter}`, clientURLs[0] ?? '');
+      placeholders.set(`$id${letter}`, id);
+      placeholders.set(`$peer${letter}`, peerURLs[0] ?? '');
+      placeholders.set(`"name":"${letter}"`, `"name":"${name}"`);
     }
-    return new ClusterPlayer(leader.clientURLs[0] ?? '', names);
+    return new ClusterPlayer(leader.clientURLs[0] ?? '', placeholders);
   }
 
   async play(sequence: Sequence): Promise<readonly (readonly string[])[]> {
-    const answers: string[][] = [];
-    for (const { asked } of sequence.steps) answers.push(await this.#step(asked.at(-1) ?? ''));
-    return answers;
+    const responses: string[][] = [];
+    for (const { asked: requestLines } of sequence.steps)
+      responses.push(await this.#step(requestLines.at(-1) ?? ''));
+    return responses;
   }
 
   async #step(line: string): Promise<string[]> {
-    const match = /^> (shape )?(\S+) (\S+)(?: \[(.*?)\])?(?: (.*))?$/.exec(this.#filled(line));
+    const match = /^> (shape )?(\S+) (\S+)(?: \[(.*?)\])?(?: (.*))?$/.exec(this.#substitute(line));
     if (match === null) throw new Error(`not a request: ${line}`);
     const [, shape, method = '', target = '', type, body] = match;
     const [, url = this.#url, path = ''] = /^(http:\/\/[^/]+)?(.*)$/.exec(target) ?? [];
     const headers = { 'Content-Type': type ?? 'application/x-www-form-urlencoded' };
-    const asked = { method, path, ...(body === undefined ? {} : { headers, body }) };
-    const answer = await exchange(url, asked);
-    if (method === 'POST' && answer.status === 201) {
-      this.#names.set('$new', (JSON.parse(answer.body) as ListedMember).id);
+    const request = { method, path, ...(body === undefined ? {} : { headers, body }) };
+    const response = await exchange(url, request);
+    if (method === 'POST' && response.status === 201) {
+      this.#placeholders.set('$new', (JSON.parse(response.body) as ListedMember).id);
     }
     // etcd responds before its Raft counts a change as applied, and drops the next one if it comes before that.
-    if (method !== 'GET' && path.startsWith('/v2/members') && answer.status < 300) {
+    if (method !== 'GET' && path.startsWith('/v2/members') && response.status < 300) {
       await get(this.#url, '/v2/keys/?quorum=true');
     }
-    const shown = shape === undefined ? this.#shown(answer) : showShape(answer.body);
-    return [String(answer.status), ...(shown === '' ? [] : [shown])];
+    const formatted = shape === undefined ? this.#formatBody(response) : showShape(response.body);
+    return [String(response.status), ...(formatted === '' ? [] : [formatted])];
   }
 
-  #filled(line: string): string {
-    let filled = line;
-    for (const [name, text] of this.#names) {
-      if (name.startsWith('$')) filled = filled.replaceAll(name, text);
+  #substitute(line: string): string {
+    let result = line;
+    for (const [name, text] of this.#placeholders) {
+      if (name.startsWith('$')) result = result.replaceAll(name, text);
     }
-    return filled;
+    return result;
   }
 
   /**
    * Restores the placeholders and sorts the members, because etcd orders them by ID and IDs differ
    * on every run.
    */
-  #shown({ body }: Answer): string {
-    let shown = body.trimEnd();
-    const texts = new Map([...this.#names].map(([name, text]) => [text, name]));
-    shown = shown.replace(/"name":"[abc]"/g, (text) => texts.get(text) ?? text);
-    for (const [text, name] of texts) {
-      if (!text.startsWith('"name"')) shown = shown.replaceAll(text, name);
+  #formatBody({ body }: Answer): string {
+    let formatted = body.trimEnd();
+    const placeholdersByValue = new Map(
+      [...this.#placeholders].map(([name, text]) => [text, name]),
+    );
+    formatted = formatted.replace(
+      /"name":"[abc]"/g,
+      (text) => placeholdersByValue.get(text) ?? text,
+    );
+    for (const [text, name] of placeholdersByValue) {
+      if (!text.startsWith('"name"')) formatted = formatted.replaceAll(text, name);
     }
-    shown = shown.replace(/"(modified|created)Index":\d+/g, '"$1Index":N');
-    if (!shown.startsWith('{"members":[')) return shown;
-    const { members } = JSON.parse(shown) as { readonly members: readonly ListedMember[] };
+    formatted = formatted.replace(/"(modified|created)Index":\d+/g, '"$1Index":N');
+    if (!formatted.startsWith('{"members":[')) return formatted;
+    const { members } = JSON.parse(formatted) as { readonly members: readonly ListedMember[] };
     return members
       .map((member) => JSON.stringify(member))
       .sort()

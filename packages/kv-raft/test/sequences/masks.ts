@@ -12,14 +12,14 @@ export type Scope = {
   readonly peerUrl: string;
 };
 
-const types: Readonly<Record<string, string>> = {
+const contentTypeNames: Readonly<Record<string, string>> = {
   'application/json': 'json',
   'text/plain; charset=utf-8': 'text',
   'text/html; charset=utf-8': 'html',
 };
 
 /** Headers that are uninformative, differ between any two servers, or are shown in another form. */
-const untold = new Set([
+const omittedHeaders = new Set([
   'connection',
   'content-length',
   'content-type',
@@ -34,18 +34,20 @@ const untold = new Set([
 
 /** Formats a head as, for example, "201 json cluster index=+1 raft", followed by other headers as name=value. */
 export function showHead({ status, headers }: Omit<Answer, 'body'>, scope: Scope): string {
-  const words = [String(status)];
+  const fields = [String(status)];
   const type = headers['content-type'];
-  if (type !== undefined) words.push(types[type] ?? `type=${type}`);
-  if (/^[0-9a-f]{1,16}$/.test(headers['x-etcd-cluster-id'] ?? '')) words.push('cluster');
+  if (type !== undefined) fields.push(contentTypeNames[type] ?? `type=${type}`);
+  if (/^[0-9a-f]{1,16}$/.test(headers['x-etcd-cluster-id'] ?? '')) fields.push('cluster');
   const index = headers['x-etcd-index'];
-  if (index !== undefined) words.push(`index=${relative(index, scope.base)}`);
-  if (/^\d+$/.test(headers['x-raft-index'] ?? '')) words.push('raft');
-  if (/^\d+$/.test(headers['x-raft-term'] ?? '')) words.push('term');
-  const more = Object.entries(headers)
-    .filter(([name]) => !untold.has(name))
-    .map(([name, value = '']) => (value === 'chunked' ? value : `${name}=${named(value, scope)}`));
-  return [...words, ...more.sort()].join(' ');
+  if (index !== undefined) fields.push(`index=${toRelativeIndex(index, scope.base)}`);
+  if (/^\d+$/.test(headers['x-raft-index'] ?? '')) fields.push('raft');
+  if (/^\d+$/.test(headers['x-raft-term'] ?? '')) fields.push('term');
+  const otherHeaders = Object.entries(headers)
+    .filter(([name]) => !omittedHeaders.has(name))
+    .map(([name, value = '']) =>
+      value === 'chunked' ? value : `${name}=${insertPlaceholders(value, scope)}`,
+    );
+  return [...fields, ...otherHeaders.sort()].join(' ');
 }
 
 /** Formats a body as one line. */
@@ -54,31 +56,31 @@ export function showBody(body: string, scope: Scope): string {
     // Collapse long runs first, so that the other patterns scan a few bytes instead of two million.
     .replace(/(.)\1{199,}/g, (run) => `{${run[0] ?? ''}*${run.length}}`)
     .replace(/"expiration":"[^"]*"/g, '"expiration":"*"')
-    .replace(/"ttl":(-?\d+)/g, (_all, ttl: string) => `"ttl":${roughly(Number(ttl))}`)
+    .replace(/"ttl":(-?\d+)/g, (_all, ttl: string) => `"ttl":${roundTtl(Number(ttl))}`)
     .replace(/"(modifiedIndex|createdIndex|index)":(\d+)/g, (_all, name: string, value: string) => {
-      return `"${name}":${relative(value, scope.base)}`;
+      return `"${name}":${toRelativeIndex(value, scope.base)}`;
     })
-    .replace(/0\d{19}/g, (name) => `<${relative(name, scope.base)}>`)
-    .replace(/\[\d+ != \d+\]|\[\d+\/\d+\]/g, (compared) => {
-      return compared.replace(/\d+/g, (value) => relative(value, scope.base));
+    .replace(/0\d{19}/g, (name) => `<${toRelativeIndex(name, scope.base)}>`)
+    .replace(/\[\d+ != \d+\]|\[\d+\/\d+\]/g, (comparison) => {
+      return comparison.replace(/\d+/g, (value) => toRelativeIndex(value, scope.base));
     })
     .replaceAll('\n', '\\n');
-  return named(masked, scope);
+  return insertPlaceholders(masked, scope);
 }
 
 /** Replaces values with their types, as in {"a":string,"b":[number]}. */
 export function showShape(body: string): string {
-  return shapeOf(JSON.parse(body));
+  return describeShape(JSON.parse(body));
 }
 
-function shapeOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.length === 0 ? '' : shapeOf(value[0])}]`;
+function describeShape(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.length === 0 ? '' : describeShape(value[0])}]`;
   if (typeof value !== 'object' || value === null) return typeof value;
-  const fields = Object.entries(value).map(([name, field]) => `"${name}":${shapeOf(field)}`);
+  const fields = Object.entries(value).map(([name, field]) => `"${name}":${describeShape(field)}`);
   return `{${fields.join(',')}}`;
 }
 
-function named(text: string, scope: Scope): string {
+function insertPlaceholders(text: string, scope: Scope): string {
   return text
     .replaceAll(scope.directory, '@')
     .replaceAll(`"${scope.memberId}"`, '"$id"')
@@ -86,13 +88,13 @@ function named(text: string, scope: Scope): string {
 }
 
 /** A number that is far from this sequence's indexes is left as is. */
-function relative(text: string, base: number): string {
+function toRelativeIndex(text: string, baseIndex: number): string {
   const value = Number(text);
-  if (Math.abs(value - base) > 1_050) return text;
-  return value < base ? `-${base - value}` : `+${value - base}`;
+  if (Math.abs(value - baseIndex) > 1_050) return text;
+  return value < baseIndex ? `-${baseIndex - value}` : `+${value - baseIndex}`;
 }
 
 /** Rounds, because some seconds have passed since the TTL was set. */
-function roughly(ttl: number): string {
+function roundTtl(ttl: number): string {
   return ttl < 100 ? '*' : String(Math.ceil(ttl / 100) * 100);
 }

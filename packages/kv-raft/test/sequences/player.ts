@@ -12,7 +12,7 @@ import type { Sequence } from './sequence.js';
 type Watch = { readonly response: IncomingMessage; readonly lines: AsyncIterator<string> };
 
 /** The number of writes before the first sequence, so that watches can request history that has been cleared. */
-const writesBefore = 1_100;
+const warmUpWrites = 1_100;
 
 /** Setup and cleanup requests share their connections. */
 const agent = new Agent({ keepAlive: true });
@@ -20,7 +20,7 @@ const agent = new Agent({ keepAlive: true });
 export class Player {
   readonly #url: string;
   readonly #member: { readonly id: string; readonly peerUrl: string };
-  #played = 0;
+  #playedCount = 0;
 
   private constructor(url: string, member: { readonly id: string; readonly peerUrl: string }) {
     this.#url = url;
@@ -28,11 +28,11 @@ export class Player {
   }
 
   /** `url` must be a fresh single-member cluster. Some history is written to it first. */
-  static async on(url: string, { writes = writesBefore } = {}): Promise<Player> {
-    const listed = JSON.parse((await get(url, '/v2/members')).body) as {
+  static async on(url: string, { writes = warmUpWrites } = {}): Promise<Player> {
+    const memberList = JSON.parse((await get(url, '/v2/members')).body) as {
       readonly members: readonly [{ readonly id: string; readonly peerURLs: readonly [string] }];
     };
-    const [{ id, peerURLs }] = listed.members;
+    const [{ id, peerURLs }] = memberList.members;
     const write = async (count: number): Promise<void> => {
       for (let i = 0; i < count; i += 1) {
         await exchange(url, { method: 'PUT', path: '/v2/keys/before?value=x', agent });
@@ -48,33 +48,33 @@ export class Player {
     sequence: Sequence,
     options: { readonly skipMarked: boolean },
   ): Promise<readonly (readonly string[])[]> {
-    this.#played += 1;
-    const directory = `/s${this.#played}x`;
+    this.#playedCount += 1;
+    const directory = `/s${this.#playedCount}x`;
     const { id: memberId, peerUrl } = this.#member;
-    const base = await storeIndex(this.#url);
-    const told: string[][] = [];
-    const run = new Run(this.#url, { base, directory, memberId, peerUrl });
+    const baseIndex = await fetchStoreIndex(this.#url);
+    const responses: string[][] = [];
+    const run = new SequenceRun(this.#url, { base: baseIndex, directory, memberId, peerUrl });
     try {
       for (const step of sequence.steps) {
-        if (options.skipMarked && isMarked(step)) told.push(['(not compared)']);
-        else told.push(await run.step(step.asked));
+        if (options.skipMarked && isMarked(step)) responses.push(['(not compared)']);
+        else responses.push(await run.step(step.asked));
       }
     } finally {
       run.close();
       const path = `/v2/keys${directory}?recursive=true`;
       await exchange(this.#url, { method: 'DELETE', path, agent });
     }
-    return told;
+    return responses;
   }
 }
 
 /** The state of one sequence while it is played. */
-class Run {
+class SequenceRun {
   readonly #url: string;
   readonly #scope: Scope;
   readonly #watches = new Map<string, Watch>();
   #index: number;
-  #name = '';
+  #lastKey = '';
 
   constructor(url: string, scope: Scope) {
     this.#url = url;
@@ -82,13 +82,15 @@ class Run {
     this.#index = scope.base;
   }
 
-  async step(asked: readonly string[]): Promise<string[]> {
-    const line = this.#fill(asked.find((one) => one.startsWith('> ')) ?? '');
-    const more = asked.filter((one) => one.startsWith('+ ')).map((one) => one.slice(2));
+  async step(requestLines: readonly string[]): Promise<string[]> {
+    const line = this.#substitute(requestLines.find((text) => text.startsWith('> ')) ?? '');
+    const headerLines = requestLines
+      .filter((text) => text.startsWith('+ '))
+      .map((text) => text.slice(2));
     const [, verb = '', name = '', path = ''] = /^> (\S+) (\S+)(?: (\S+))?/.exec(line) ?? [];
     switch (verb) {
       case 'watch':
-        return this.#watch(name, this.#path(path));
+        return this.#watch(name, this.#resolvePath(path));
       case 'read':
         return [await this.#read(name)];
       case 'end':
@@ -97,11 +99,11 @@ class Run {
         this.#watches.get(name)?.response.destroy();
         return [];
       case 'shape': {
-        const answer = await exchange(this.#url, { method: name, path: this.#path(path) });
-        return [showHead(answer, this.#scope), showShape(answer.body)];
+        const response = await exchange(this.#url, { method: name, path: this.#resolvePath(path) });
+        return [showHead(response, this.#scope), showShape(response.body)];
       }
       default:
-        return this.#ask(line, more);
+        return this.#send(line, headerLines);
     }
   }
 
@@ -109,17 +111,17 @@ class Run {
     for (const { response } of this.#watches.values()) response.destroy();
   }
 
-  async #ask(line: string, more: readonly string[]): Promise<string[]> {
-    const answer = await exchange(this.#url, this.#request(line, more));
-    this.#remember(answer);
-    const body = showBody(answer.body, this.#scope);
-    return [showHead(answer, this.#scope), ...(body === '' ? [] : [body])];
+  async #send(line: string, headerLines: readonly string[]): Promise<string[]> {
+    const response = await exchange(this.#url, this.#parseRequest(line, headerLines));
+    this.#trackState(response);
+    const body = showBody(response.body, this.#scope);
+    return [showHead(response, this.#scope), ...(body === '' ? [] : [body])];
   }
 
   async #watch(name: string, path: string): Promise<string[]> {
     const response = await open(this.#url, { method: 'GET', path });
     response.on('error', () => undefined);
-    this.#watches.set(name, { response, lines: linesOf(response) });
+    this.#watches.set(name, { response, lines: readLines(response) });
     const head = {
       status: response.statusCode ?? 0,
       headers: response.headers as Answer['headers'],
@@ -135,53 +137,57 @@ class Run {
     return next.done === true ? '(the end)' : showBody(next.value, this.#scope);
   }
 
-  #remember(answer: Answer): void {
-    this.#index = Number(answer.headers['x-etcd-index'] ?? this.#index);
-    if (!answer.body.startsWith('{"action"')) return;
-    this.#name = parsed(answer).node?.key ?? '';
+  #trackState(response: Answer): void {
+    this.#index = Number(response.headers['x-etcd-index'] ?? this.#index);
+    if (!response.body.startsWith('{"action"')) return;
+    this.#lastKey = parsed(response).node?.key ?? '';
   }
 
-  #request(line: string, more: readonly string[]): Asked {
+  #parseRequest(line: string, headerLines: readonly string[]): Asked {
     const match = /^> (\S+) (\S+)(?: @(\{.*?\}|\S+))?(?: \[(.*?)\])?(?: (.*))?$/.exec(line);
     if (match === null) throw new Error(`not a request: ${line}`);
-    const [, method = '', path = '', who, type, body] = match;
+    const [, method = '', path = '', credentials, type, body] = match;
     const headers: Record<string, string> = {};
-    if (who?.startsWith('{') === true) headers['Authorization'] = who.slice(1, -1);
-    else if (who !== undefined) headers['Authorization'] = `Basic ${btoa(who)}`;
+    if (credentials?.startsWith('{') === true) headers['Authorization'] = credentials.slice(1, -1);
+    else if (credentials !== undefined) headers['Authorization'] = `Basic ${btoa(credentials)}`;
     if (type !== undefined && type !== '-') headers['Content-Type'] = type;
     if (type === undefined && body !== undefined) headers['Content-Type'] = formType;
-    for (const header of more) {
+    for (const header of headerLines) {
       const colon = header.indexOf(':');
       headers[header.slice(0, colon)] = header.slice(colon + 1).trim();
     }
-    const request = { method, path: this.#path(path), headers };
+    const request = { method, path: this.#resolvePath(path), headers };
     return body === undefined ? request : { ...request, body };
   }
 
-  #path(path: string): string {
-    const whole = path.startsWith('@') ? `/v2/keys${path}` : path;
-    return whole.replaceAll('@', this.#scope.directory);
+  #resolvePath(path: string): string {
+    const fullPath = path.startsWith('@') ? `/v2/keys${path}` : path;
+    return fullPath.replaceAll('@', this.#scope.directory);
   }
 
-  #fill(line: string): string {
+  #substitute(line: string): string {
     const indexes = { index: this.#index, base: this.#scope.base };
     return line
-      .replace(/\$(index|base)(?:([+-])(\d+))?/g, (_all, from: 'index' | 'base', sign, by) =>
-        String(indexes[from] + (sign === '-' ? -1 : 1) * Number(by ?? 0)),
+      .replace(
+        /\$(index|base)(?:([+-])(\d+))?/g,
+        (_all, variable: 'index' | 'base', sign, offset) =>
+          String(indexes[variable] + (sign === '-' ? -1 : 1) * Number(offset ?? 0)),
       )
-      .replaceAll('$name', this.#name)
+      .replaceAll('$name', this.#lastKey)
       .replaceAll('$id', this.#scope.memberId)
       .replaceAll('$peer', this.#scope.peerUrl)
-      .replace(/\{(.)\*(\d+)\}/g, (_all, what: string, times) => what.repeat(Number(times)));
+      .replace(/\{(.)\*(\d+)\}/g, (_all, character: string, times) =>
+        character.repeat(Number(times)),
+      );
   }
 }
 
-async function storeIndex(url: string): Promise<number> {
-  const answer = await exchange(url, { method: 'HEAD', path: '/v2/keys', agent });
-  return Number(answer.headers['x-etcd-index']);
+async function fetchStoreIndex(url: string): Promise<number> {
+  const response = await exchange(url, { method: 'HEAD', path: '/v2/keys', agent });
+  return Number(response.headers['x-etcd-index']);
 }
 
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
+async function* readLines(response: IncomingMessage): AsyncGenerator<string> {
   let text = '';
   for await (const chunk of response) {
     text += (chunk as Buffer).toString('utf8');

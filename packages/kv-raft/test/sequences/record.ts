@@ -9,16 +9,16 @@ export const recording = process.env['UPDATE_GOLDENS'] === '1';
 /** Replaces the responses of the selected steps with those in `actual`. The other steps stay unchanged. */
 export function record(
   path: string,
-  told: readonly Sequence[],
-  chosen: (step: Step) => boolean,
+  actual: readonly Sequence[],
+  isSelected: (step: Step) => boolean,
 ): void {
   if (!recording) return;
-  const kept = parseSequences(readFileSync(path, 'utf8')).map(({ name, steps }) => {
-    const played = told.find((one) => one.name === name);
+  const updated = parseSequences(readFileSync(path, 'utf8')).map(({ name, steps }) => {
+    const played = actual.find((sequence) => sequence.name === name);
     return {
       name,
-      steps: steps.map((step, i) => (chosen(step) ? (played?.steps[i] ?? step) : step)),
+      steps: steps.map((step, i) => (isSelected(step) ? (played?.steps[i] ?? step) : step)),
     };
   });
-  writeFileSync(path, renderSequences(kept));
+  writeFileSync(path, renderSequences(updated));
 }

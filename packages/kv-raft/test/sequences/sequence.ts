@@ -44,7 +44,10 @@ export function renderSequences(sequences: readonly Sequence[]): string {
 }
 
 function renderSequence({ name, steps }: Sequence): string {
-  return [`== ${name}`, ...steps.flatMap(({ asked, answer }) => [...asked, ...answer])].join('\n');
+  return [
+    `== ${name}`,
+    ...steps.flatMap(({ asked: request, answer: response }) => [...request, ...response]),
+  ].join('\n');
 }
 
 /** Whether Corral intentionally differs from etcd 3.4 in this step. */
@@ -53,8 +56,14 @@ export function isMarked(step: Step): boolean {
 }
 
 /** Returns the same sequence with other responses. */
-export function withAnswers(sequence: Sequence, answers: readonly (readonly string[])[]): Sequence {
-  const steps = sequence.steps.map(({ asked }, i) => ({ asked, answer: answers[i] ?? [] }));
+export function withAnswers(
+  sequence: Sequence,
+  responses: readonly (readonly string[])[],
+): Sequence {
+  const steps = sequence.steps.map(({ asked: request }, i) => ({
+    asked: request,
+    answer: responses[i] ?? [],
+  }));
   return { name: sequence.name, steps };
 }
 
@@ -74,7 +83,7 @@ function parseSequence(text: string): Sequence {
   const steps: { asked: string[]; answer: string[] }[] = [];
   for (const line of lines) {
     const last = steps.at(-1);
-    const isComplete = last === undefined || last.asked.some((one) => one.startsWith('> '));
+    const isComplete = last === undefined || last.asked.some((text) => text.startsWith('> '));
     if (/^[~>] /.test(line) && isComplete) steps.push({ asked: [line], answer: [] });
     else if (last === undefined) throw new Error(`a response without a request: ${line}`);
     else if (/^[~>+] /.test(line)) last.asked.push(line);

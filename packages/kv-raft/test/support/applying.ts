@@ -10,10 +10,10 @@ export const nobody = {
 
 /** Returns a snapshot as chunks of about `chunkBytes` each. */
 export function snapshotOf(
-  from: { beginSnapshot(): SnapshotInProgress },
+  state: { beginSnapshot(): SnapshotInProgress },
   chunkBytes = 64,
 ): Uint8Array[] {
-  const source = from.beginSnapshot();
+  const source = state.beginSnapshot();
   const chunks: Uint8Array[] = [];
   for (let chunk = source.next(chunkBytes); chunk !== undefined; chunk = source.next(chunkBytes)) {
     chunks.push(Buffer.from(chunk));

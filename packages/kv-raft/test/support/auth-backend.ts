@@ -18,7 +18,7 @@ export type AuthBackend = Pick<Backend, 'auth' | 'store' | 'write' | 'readBarrie
 export function authBackend(): AuthBackend {
   const store = new Store({ namespaces: ['/0', '/1'] });
   const auth = new AuthState(store);
-  const written: string[] = [];
+  const writtenPaths: string[] = [];
   const run = (command: Command): ReturnType<Store['apply']> => {
     if (command.kind === 'expire')
       throw new Error('the fake backend does not support expire commands');
@@ -29,7 +29,7 @@ export function authBackend(): AuthBackend {
   const backend: AuthBackend = {
     store,
     auth,
-    written,
+    written: writtenPaths,
     before: undefined,
     failure: undefined,
     apply: (command) => void run(command),
@@ -37,7 +37,7 @@ export function authBackend(): AuthBackend {
       const { failure } = backend;
       if (failure !== undefined) return Promise.resolve({ ok: false, failure });
       backend.before?.(command);
-      if ('path' in command) written.push(command.path);
+      if ('path' in command) writtenPaths.push(command.path);
       return Promise.resolve(run(command));
     },
     readBarrier() {

@@ -8,7 +8,7 @@ import type { Machine } from '../../src/member/machine.js';
 import { decodeV3Command, isRequest } from '../../src/disk/request-codec.js';
 import type { V3Command } from '../../src/disk/request-codec.js';
 
-export type Counted = { readonly total: number; readonly terms: readonly number[] };
+export type CounterState = { readonly total: number; readonly terms: readonly number[] };
 
 export function add(amount: number): V3Command {
   return { type: 1, bytes: Buffer.from([amount]) };
@@ -20,7 +20,7 @@ export function addSlowly(amount: number): V3Command {
 
 export class Counter implements Machine {
   readonly tag = 'v3';
-  content: Counted = { total: 0, terms: [] };
+  content: CounterState = { total: 0, terms: [] };
 
   accepts(data: Uint8Array): boolean {
     return isRequest(data) && decodeV3Command(data).type <= 2;
@@ -36,13 +36,13 @@ export class Counter implements Machine {
 
   #add(amount: number, term: number): number {
     const { total, terms } = this.content;
-    const known = terms.includes(term);
-    this.content = { total: total + amount, terms: known ? terms : [...terms, term] };
+    const hasTerm = terms.includes(term);
+    this.content = { total: total + amount, terms: hasTerm ? terms : [...terms, term] };
     return this.content.total;
   }
 
   *#addSlowly(amount: number, term: number): Generator<undefined, number> {
-    for (let part = 1; part < amount; part += 1) yield;
+    for (let step = 1; step < amount; step += 1) yield;
     return this.#add(amount, term);
   }
 
@@ -62,6 +62,6 @@ export class Counter implements Machine {
   restore(chunks: Iterable<Uint8Array> | undefined): void {
     const empty = { total: 0, terms: [] };
     const text = chunks === undefined ? '' : Buffer.concat([...chunks]).toString();
-    this.content = chunks === undefined ? empty : (JSON.parse(text) as Counted);
+    this.content = chunks === undefined ? empty : (JSON.parse(text) as CounterState);
   }
 }

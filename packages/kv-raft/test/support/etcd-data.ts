@@ -14,10 +14,10 @@ import { singleMemberWords, start } from './member.js';
 /** Starts a Corral member on a data directory that etcd may have written. */
 export function startOn(
   dataDir: string,
-  words: readonly string[] = [],
+  args: readonly string[] = [],
   log = new RecordingLog(),
 ): Promise<RunningMember> {
-  return start([...singleMemberWords(dataDir), ...words], log);
+  return start([...singleMemberWords(dataDir), ...args], log);
 }
 
 export type Served = {
@@ -27,10 +27,10 @@ export type Served = {
 };
 
 export async function served(url: string): Promise<Served> {
-  const answer = await get(url, '/v2/keys/?recursive=true&sorted=true');
-  const steady = answer.body.replace(/"ttl":\d+,/g, '').replace(/\.\d+Z"/g, 'Z"');
-  const { node: tree = {} } = JSON.parse(steady) as V2Answer;
-  return { index: Number(answer.headers['x-etcd-index']), tree };
+  const response = await get(url, '/v2/keys/?recursive=true&sorted=true');
+  const stableBody = response.body.replace(/"ttl":\d+,/g, '').replace(/\.\d+Z"/g, 'Z"');
+  const { node: tree = {} } = JSON.parse(stableBody) as V2Answer;
+  return { index: Number(response.headers['x-etcd-index']), tree };
 }
 
 /**
@@ -72,12 +72,13 @@ export async function fill(url: string, rounds: number): Promise<void> {
 }
 
 /** Returns the checksum of every file under `dir`, by relative path. */
-export function checksums(folder: string): Readonly<Record<string, string>> {
-  const names = readdirSync(folder, { recursive: true, withFileTypes: true })
+export function checksums(dir: string): Readonly<Record<string, string>> {
+  const names = readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
-  const sum = (path: string): string => createHash('sha1').update(readFileSync(path)).digest('hex');
-  return Object.fromEntries(names.sort().map((path) => [path.slice(folder.length), sum(path)]));
+  const checksum = (path: string): string =>
+    createHash('sha1').update(readFileSync(path)).digest('hex');
+  return Object.fromEntries(names.sort().map((path) => [path.slice(dir.length), checksum(path)]));
 }
 
 /**
@@ -88,15 +89,15 @@ type Fixture = { readonly served: Served; readonly files: Readonly<Record<string
 
 const fixturePath = join(import.meta.dirname, '../fixtures/etcd-3.4.json');
 
-export function writeFixture(dataDir: string, found: Served): void {
+export function writeFixture(dataDir: string, state: Served): void {
   const names = Object.keys(checksums(dataDir)).filter((name) => /\.(wal|snap)$/.test(name));
   const files = names.map((name) => {
     const bytes = readFileSync(join(dataDir, name));
     const used = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
-    const space = Buffer.alloc(name.endsWith('.wal') ? 4096 : 0);
-    return [name, gzipSync(Buffer.concat([used, space]), { level: 9 }).toString('base64')];
+    const padding = Buffer.alloc(name.endsWith('.wal') ? 4096 : 0);
+    return [name, gzipSync(Buffer.concat([used, padding]), { level: 9 }).toString('base64')];
   });
-  const fixture: Fixture = { served: found, files: Object.fromEntries(files) as Fixture['files'] };
+  const fixture: Fixture = { served: state, files: Object.fromEntries(files) as Fixture['files'] };
   writeFileSync(fixturePath, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 

@@ -50,8 +50,8 @@ export function v2Request(request: V2Request): Buffer {
 }
 
 /** Encodes a raftpb.ConfChange. `type` is 0 for add, 1 for remove and 2 for update. */
-export function memberChange(type: number, id: bigint, peerUrl = '', more = ''): Buffer {
-  const context = `{"id":${id},"peerURLs":[${JSON.stringify(peerUrl)}],"name":""${more}}`;
+export function memberChange(type: number, id: bigint, peerUrl = '', extraJson = ''): Buffer {
+  const context = `{"id":${id},"peerURLs":[${JSON.stringify(peerUrl)}],"name":""${extraJson}}`;
   return message({ 1: 1, 2: type, 3: id, 4: type === 1 ? undefined : context });
 }
 
@@ -85,8 +85,8 @@ export class EtcdLogWriter {
   entries(entries: readonly LogEntry[], commit = this.#index + entries.length, term = 1): void {
     for (const { type = 0, data } of entries) {
       this.#index += 1;
-      const some = data.length === 0 ? undefined : data;
-      this.record(2, message({ 1: type, 2: term, 3: this.#index, 4: some }));
+      const dataField = data.length === 0 ? undefined : data;
+      this.record(2, message({ 1: type, 2: term, 3: this.#index, 4: dataField }));
     }
     this.#hardState = message({ 1: term, 2: 1, 3: commit });
     this.record(3, this.#hardState);
@@ -108,18 +108,18 @@ export class EtcdLogWriter {
 
   /** Writes the `member` directory under `dataDir`. */
   write(dataDir: string, snapshots: Readonly<Record<string, Buffer>> = {}): void {
-    const put = (folder: string, files: Iterable<readonly [string, Buffer]>): void => {
-      mkdirSync(join(dataDir, 'member', folder), { recursive: true });
+    const writeFiles = (subdir: string, files: Iterable<readonly [string, Buffer]>): void => {
+      mkdirSync(join(dataDir, 'member', subdir), { recursive: true });
       for (const [name, bytes] of files) {
-        writeFileSync(join(dataDir, 'member', folder, name), bytes);
+        writeFileSync(join(dataDir, 'member', subdir, name), bytes);
       }
     };
-    const space = Buffer.alloc(this.#padded ? 4096 : 0);
-    put(
+    const padding = Buffer.alloc(this.#padded ? 4096 : 0);
+    writeFiles(
       'wal',
-      [...this.files].map(([name, bytes]) => [name, Buffer.concat([bytes, space])]),
+      [...this.files].map(([name, bytes]) => [name, Buffer.concat([bytes, padding])]),
     );
-    put('snap', Object.entries(snapshots));
+    writeFiles('snap', Object.entries(snapshots));
   }
 }
 

@@ -26,11 +26,11 @@ export type Etcd2 = AsyncDisposable & {
 };
 
 export function spawnEtcd2(
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
   program = etcd2Bin,
 ): Etcd2 {
-  const child = spawn(process.execPath, [program, ...words], {
+  const child = spawn(process.execPath, [program, ...args], {
     env: cleanEnvironment(environment),
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -51,7 +51,7 @@ export function spawnEtcd2(
     logged: (text) =>
       poll(
         () => {
-          const line = log().find((one) => one.msg.includes(text));
+          const line = log().find((candidate) => candidate.msg.includes(text));
           if (line === undefined && child.exitCode !== null) {
             throw new Error(`etcd2 exited with ${child.exitCode}: ${stderr}`);
           }
@@ -71,10 +71,10 @@ export function spawnEtcd2(
  * Groups resources for `await using`, so that they are disposed of before those declared earlier,
  * such as their directory.
  */
-export function ending(all: readonly AsyncDisposable[]): AsyncDisposable {
+export function ending(resources: readonly AsyncDisposable[]): AsyncDisposable {
   return {
     async [Symbol.asyncDispose]() {
-      await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
+      await Promise.all(resources.map((resource) => resource[Symbol.asyncDispose]()));
     },
   };
 }
@@ -87,21 +87,21 @@ export type SharedCluster = {
 };
 
 /** Starts three etcd2 processes that all tests of a file share. The result is empty until `beforeAll` has run. */
-export function sharedCluster(...more: readonly string[]): SharedCluster {
+export function sharedCluster(...extraArgs: readonly string[]): SharedCluster {
   const cluster: SharedCluster = { folder: '', plan: [], processes: [] };
   const { plan, processes } = cluster;
   let directory: AsyncDisposable | undefined;
   beforeAll(async () => {
-    const made = await temporaryDirectory();
-    directory = made;
-    cluster.folder = made.path;
-    plan.push(...(await planCluster(made.path, ['a', 'b', 'c'])));
-    processes.push(...plan.map(({ words }) => spawnEtcd2([...words, ...more])));
-    await Promise.all(processes.map((one) => one.logged('published')));
+    const tempDir = await temporaryDirectory();
+    directory = tempDir;
+    cluster.folder = tempDir.path;
+    plan.push(...(await planCluster(tempDir.path, ['a', 'b', 'c'])));
+    processes.push(...plan.map(({ words: args }) => spawnEtcd2([...args, ...extraArgs])));
+    await Promise.all(processes.map((etcd) => etcd.logged('published')));
     await Promise.all(plan.map(({ url }) => settled(url)));
   }, 60_000);
   afterAll(async () => {
-    for (const one of processes) await one[Symbol.asyncDispose]();
+    for (const etcd of processes) await etcd[Symbol.asyncDispose]();
     await directory?.[Symbol.asyncDispose]();
   });
   return cluster;

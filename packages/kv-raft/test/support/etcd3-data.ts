@@ -14,7 +14,7 @@ import { checksums } from './etcd-data.js';
 import { cleanEnvironment, endChild } from './programs.js';
 import { V3Client } from './v3-client.js';
 
-const all = { key: '\0', rangeEnd: '\0' };
+const allKeys = { key: '\0', rangeEnd: '\0' };
 
 /** The v3 state of an etcd, as its API reports it. */
 export type Recorded = {
@@ -28,7 +28,7 @@ export type Recorded = {
   readonly roles: readonly string[];
 };
 
-type Stored = {
+type KeyValue = {
   readonly key: string;
   readonly value: string;
   readonly createRevision: number;
@@ -37,7 +37,7 @@ type Stored = {
   readonly lease: bigint;
 };
 
-function lineOf(kv: Stored): string {
+function formatKeyValue(kv: KeyValue): string {
   const { key, value, createRevision, modRevision, version, lease } = kv;
   return [key, value, createRevision, modRevision, version, lease].join(' ');
 }
@@ -68,32 +68,32 @@ export async function fillV3(url: string): Promise<Recorded> {
     await client.call('userAdd', { name, password: 'pw' });
     await client.call('userGrantRole', { user: name, role });
   }
-  const served = await askAll(client);
+  const state = await queryState(client);
   await client.call('authEnable', {});
-  return served;
+  return state;
 }
 
 /** Reads the state as root, from an etcd that has auth enabled. */
 export async function servedV3(url: string): Promise<Recorded> {
   using client = new V3Client(url);
   const { token } = await client.call('authenticate', { name: 'root', password: 'pw' });
-  return await askAll(client, { token });
+  return await queryState(client, { token });
 }
 
-async function askAll(
+async function queryState(
   client: V3Client,
-  as: Readonly<Record<string, string>> = {},
+  metadata: Readonly<Record<string, string>> = {},
 ): Promise<Recorded> {
-  const now = await client.call('range', all, as);
-  const { revision } = now.header!;
-  const past = await client.call('range', { ...all, revision: revision - 1 }, as);
-  const { leases } = await client.call('leaseLeases', {}, as);
-  const { users } = await client.call('userList', {}, as);
-  const { roles } = await client.call('roleList', {}, as);
+  const current = await client.call('range', allKeys, metadata);
+  const { revision } = current.header!;
+  const past = await client.call('range', { ...allKeys, revision: revision - 1 }, metadata);
+  const { leases } = await client.call('leaseLeases', {}, metadata);
+  const { users } = await client.call('userList', {}, metadata);
+  const { roles } = await client.call('roleList', {}, metadata);
   return {
     revision,
-    keys: now.kvs.map(lineOf),
-    past: past.kvs.map(lineOf),
+    keys: current.kvs.map(formatKeyValue),
+    past: past.kvs.map(formatKeyValue),
     leases: leases.map(({ id }) => String(id)),
     users: [...users].sort(),
     roles: [...roles].sort(),
@@ -108,15 +108,15 @@ export function recordedOf({ store, auth }: V3Machine): Recorded & {
   readonly isGuarded: boolean;
   readonly hash: string;
 } {
-  const keysAt = (revision: number): readonly string[] => {
-    const found = store.range(rangeRequest.decode(rangeRequest.encode({ ...all, revision })));
-    if ('error' in found) throw new Error(found.error);
-    return found.response.kvs.map(lineOf);
+  const readKeys = (revision: number): readonly string[] => {
+    const result = store.range(rangeRequest.decode(rangeRequest.encode({ ...allKeys, revision })));
+    if ('error' in result) throw new Error(result.error);
+    return result.response.kvs.map(formatKeyValue);
   };
   return {
     revision: store.revision,
-    keys: keysAt(0),
-    past: keysAt(store.revision - 1),
+    keys: readKeys(0),
+    past: readKeys(store.revision - 1),
     leases: store.leases().map(({ id }) => String(id)),
     users: [...auth.userNames()].sort(),
     roles: [...auth.roleNames()].sort(),
@@ -128,11 +128,14 @@ export function recordedOf({ store, auth }: V3Machine): Recorded & {
 /** Runs a real etcd for the duration of `use`, then stops it with `signal`. Returns its data directory. */
 export async function withEtcd(
   program: string,
-  folder: string,
-  { signal, words = [] }: { readonly signal: NodeJS.Signals; readonly words?: readonly string[] },
+  dir: string,
+  {
+    signal,
+    words: args = [],
+  }: { readonly signal: NodeJS.Signals; readonly words?: readonly string[] },
   use: (url: string) => Promise<void>,
 ): Promise<string> {
-  const dataDir = join(folder, 'default.etcd');
+  const dataDir = join(dir, 'default.etcd');
   const [client = 0, peer = 0] = await freePorts(2);
   const [url, peerUrl] = [client, peer].map((port) => `http://127.0.0.1:${port}`) as [
     string,
@@ -149,9 +152,9 @@ export async function withEtcd(
     'election-timeout': '50',
   };
   const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
-  const child = spawn(program, [...flags, ...words], { stdio: 'ignore', env: cleanEnvironment() });
+  const child = spawn(program, [...flags, ...args], { stdio: 'ignore', env: cleanEnvironment() });
   try {
-    await poll(() => leads(url), { what: 'a leader', timeoutMs: 30_000, clock: systemClock });
+    await poll(() => probeHealth(url), { what: 'a leader', timeoutMs: 30_000, clock: systemClock });
     await use(url);
   } finally {
     await endChild(child, signal);
@@ -159,9 +162,9 @@ export async function withEtcd(
   return dataDir;
 }
 
-async function leads(url: string): Promise<true | undefined> {
-  const answer = await fetch(`${url}/health`).catch(() => undefined);
-  return answer?.ok === true ? true : undefined;
+async function probeHealth(url: string): Promise<true | undefined> {
+  const response = await fetch(`${url}/health`).catch(() => undefined);
+  return response?.ok === true ? true : undefined;
 }
 
 /** Returns the major and minor version of `program`, such as "3.5". */
@@ -173,18 +176,18 @@ export function lineOfRelease(program: string): string {
   return /(\d+\.\d+)\.\d+/.exec(stdout)?.[1] ?? '';
 }
 
-const fixtures = join(import.meta.dirname, '../fixtures');
-const nameOfFixture = /^etcd-(\d+\.\d+)-v3\.json$/;
+const fixturesDir = join(import.meta.dirname, '../fixtures');
+const fixtureNamePattern = /^etcd-(\d+\.\d+)-v3\.json$/;
 
-export const recordedReleases = readdirSync(fixtures).flatMap((name) => {
-  const release = nameOfFixture.exec(name)?.[1];
+export const recordedReleases = readdirSync(fixturesDir).flatMap((name) => {
+  const release = fixtureNamePattern.exec(name)?.[1];
   return release === undefined ? [] : [release];
 });
 
 type Fixture = { readonly served: Recorded; readonly files: Readonly<Record<string, string>> };
 
 /** Saves a data directory as a fixture, without the preallocated space at the end of the WAL. */
-export function recordFolder(release: string, dataDir: string, served: Recorded): void {
+export function recordFolder(release: string, dataDir: string, state: Recorded): void {
   const files = Object.keys(checksums(dataDir))
     .filter((name) => !name.endsWith('.tmp'))
     .map((name) => {
@@ -194,17 +197,17 @@ export function recordFolder(release: string, dataDir: string, served: Recorded)
         : undefined;
       return [name, gzipSync(bytes.subarray(0, end), { level: 9 }).toString('base64')];
     });
-  const fixture = { served, files: Object.fromEntries(files) as Fixture['files'] };
-  const path = join(fixtures, `etcd-${release}-v3.json`);
+  const fixture = { served: state, files: Object.fromEntries(files) as Fixture['files'] };
+  const path = join(fixturesDir, `etcd-${release}-v3.json`);
   writeFileSync(path, `${JSON.stringify(fixture, undefined, 1)}\n`);
 }
 
 export function layRecorded(release: string, dataDir: string): Recorded {
-  const path = join(fixtures, `etcd-${release}-v3.json`);
-  const { served, files } = JSON.parse(readFileSync(path, 'utf8')) as Fixture;
+  const path = join(fixturesDir, `etcd-${release}-v3.json`);
+  const { served: state, files } = JSON.parse(readFileSync(path, 'utf8')) as Fixture;
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(dataDir, name)), { recursive: true });
     writeFileSync(join(dataDir, name), gunzipSync(Buffer.from(text, 'base64')));
   }
-  return served;
+  return state;
 }

@@ -21,8 +21,8 @@ export function form(
   return exchange(baseUrl, { method, path, headers: { 'Content-Type': formType }, body });
 }
 
-export function parsed(answer: Answer): V2Answer {
-  return JSON.parse(answer.body) as V2Answer;
+export function parsed(response: Answer): V2Answer {
+  return JSON.parse(response.body) as V2Answer;
 }
 
 export type ListedMember = {

@@ -1,11 +1,11 @@
 // A fake password hasher. Its "hash" is just the hex-encoded password, and tests can delay its results.
 import type { PasswordHasher } from '../../src/auth/hasher.js';
 
-const settings = '$2a$10$';
+const bcryptPrefix = '$2a$10$';
 
 /** Returns the fake hash of a password. It has the format of a bcrypt hash, so that it is accepted as one. */
 export function fakeHash(password: string): string {
-  return `${settings}${Buffer.from(password).toString('hex').padEnd(53, '.').slice(0, 53)}`;
+  return `${bcryptPrefix}${Buffer.from(password).toString('hex').padEnd(53, '.').slice(0, 53)}`;
 }
 
 export class FakeHasher implements PasswordHasher {

@@ -19,26 +19,26 @@ export type FakeHttp = AsyncDisposable & {
  * never responds.
  */
 export async function fakeHttp(
-  answer: (asked: string) => FakeAnswer | undefined,
+  respond: (requestLine: string) => FakeAnswer | undefined,
 ): Promise<FakeHttp> {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = createServer((request, response) => {
     void (async () => {
       let body = '';
       for await (const chunk of request) body += (chunk as Buffer).toString('utf8');
       const line = `${request.method ?? ''} ${request.url ?? ''} ${body}`.trim();
-      asked.push(line);
-      const given = answer(line);
-      if (given === undefined) return;
-      response.writeHead(given.status ?? 200, given.headers);
-      response.end(given.body);
+      requests.push(line);
+      const scripted = respond(line);
+      if (scripted === undefined) return;
+      response.writeHead(scripted.status ?? 200, scripted.headers);
+      response.end(scripted.body);
     })();
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    asked,
+    asked: requests,
     async [Symbol.asyncDispose]() {
       server.close();
       server.closeAllConnections();

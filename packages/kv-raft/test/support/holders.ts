@@ -11,15 +11,15 @@ import { replace } from './replace.js';
  * Creates the stale lock of a killed process: the holder symlink, and a socket that nothing listens
  * on. Returns the socket's file name.
  */
-export async function leaveDead(folder: string, name = 'dead'): Promise<string> {
-  const sign = `.corral-lock.7.1.${name}.socket`;
-  const server = createServer().listen(join(folder, 'live'));
+export async function leaveDead(dir: string, name = 'dead'): Promise<string> {
+  const socketName = `.corral-lock.7.1.${name}.socket`;
+  const server = createServer().listen(join(dir, 'live'));
   await new Promise((resolve) => server.once('listening', resolve));
   // Closing the server unlinks only the path that it listened on, so this hard link survives.
-  linkSync(join(folder, 'live'), join(folder, sign));
+  linkSync(join(dir, 'live'), join(dir, socketName));
   await new Promise((resolve) => server.close(resolve));
-  symlinkSync(sign, join(folder, '.corral-lock.holder'));
-  return sign;
+  symlinkSync(socketName, join(dir, '.corral-lock.holder'));
+  return socketName;
 }
 
 /** Makes socket creation fail for the rest of the test, as it does on many network file systems. */
@@ -35,16 +35,16 @@ export function withoutSockets(): void {
 export async function passing<T>(
   clock: ManualClock,
   work: Promise<T>,
-  meanwhile: () => unknown = () => undefined,
+  onStep: () => unknown = () => undefined,
 ): Promise<T> {
   const settled = work.then(
     () => true,
     () => true,
   );
-  const nextTurn = (): Promise<boolean> =>
+  const nextIteration = (): Promise<boolean> =>
     new Promise((resolve) => setImmediate(() => resolve(false)));
-  while (!(await Promise.race([settled, nextTurn()]))) {
-    await meanwhile();
+  while (!(await Promise.race([settled, nextIteration()]))) {
+    await onStep();
     await clock.advance(250);
   }
   return work;

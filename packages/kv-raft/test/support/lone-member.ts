@@ -13,7 +13,7 @@ import { MemoryStorage } from './memory-storage.js';
 import { TestCluster, turns } from './test-cluster.js';
 
 /** A Raft core that records what it is told about peer connections and snapshots. */
-class ToldCore extends RaftNode {
+class RecordingCore extends RaftNode {
   readonly told: string[] = [];
 
   override reportReachable(node: NodeId): void {
@@ -38,7 +38,7 @@ export const firstMembers: readonly Entry[] = [leader, 'a1', 'c3'].map((id, i) =
   memberEntry(i + 1, id),
 );
 
-type Sent = (Message | HostMessage) & { readonly to: NodeId; readonly at: number };
+type SentMessage = (Message | HostMessage) & { readonly to: NodeId; readonly at: number };
 
 export class LoneMember implements Transport {
   readonly all: TestCluster;
@@ -46,14 +46,14 @@ export class LoneMember implements Transport {
   readonly storage: MemoryStorage;
   readonly server: EtcdServer;
   readonly fatal: readonly unknown[];
-  readonly sent: Sent[] = [];
+  readonly sent: SentMessage[] = [];
   /** Every peer list that the member has passed to `setPeers`. */
   readonly peers: (readonly PeerAddress[])[] = [];
   readonly levels: number[] = [];
   removed: readonly NodeId[] = [];
   isClosed = false;
-  readonly #up = new Set<NodeId>();
-  #core: ToldCore | undefined;
+  readonly #connected = new Set<NodeId>();
+  #core: RecordingCore | undefined;
 
   /** Starts with `entries` in the log, of which the first `commit` are applied. */
   constructor(
@@ -63,12 +63,12 @@ export class LoneMember implements Transport {
   ) {
     const identity = { clusterId: 'c1', memberId: 'a1' };
     this.storage = new MemoryStorage(identity, entries, hard(entries.at(-1)?.term ?? 0, commit));
-    const makeCore: EtcdServerOptions['makeCore'] = (...given) =>
-      (this.#core = new ToldCore(...given));
-    const all = new TestCluster([], { makeTransport: () => this, makeCore, ...options });
-    this.all = all;
-    this.clock = all.clock;
-    const { server, fatal } = all.start('a1', this.storage);
+    const makeCore: EtcdServerOptions['makeCore'] = (...args) =>
+      (this.#core = new RecordingCore(...args));
+    const cluster = new TestCluster([], { makeTransport: () => this, makeCore, ...options });
+    this.all = cluster;
+    this.clock = cluster.clock;
+    const { server, fatal } = cluster.start('a1', this.storage);
     this.server = server;
     this.fatal = fatal;
     onTestFinished(() => server.close());
@@ -80,27 +80,30 @@ export class LoneMember implements Transport {
   }
 
   /** Returns the messages of one kind sent since the last call, and discards the others. */
-  take<Kind extends Sent['kind']>(kind: Kind): Extract<Sent, { readonly kind: Kind }>[] {
-    const isOfKind = (message: Sent): message is Extract<Sent, { readonly kind: Kind }> =>
-      message.kind === kind;
-    return this.sent.splice(0).filter(isOfKind);
+  take<Kind extends SentMessage['kind']>(
+    kind: Kind,
+  ): Extract<SentMessage, { readonly kind: Kind }>[] {
+    const hasKind = (
+      message: SentMessage,
+    ): message is Extract<SentMessage, { readonly kind: Kind }> => message.kind === kind;
+    return this.sent.splice(0).filter(hasKind);
   }
 
   async up(id: NodeId, level?: number): Promise<void> {
-    this.#up.add(id);
+    this.#connected.add(id);
     this.server.onPeerUp(id, level);
     await turns();
   }
 
   async down(id: NodeId): Promise<void> {
-    this.#up.delete(id);
+    this.#connected.delete(id);
     this.server.onPeerDown(id, 'lost');
     await turns();
   }
 
   /** Connects both peers, and makes b2 the leader. */
   async follows(term = 5): Promise<void> {
-    for (const id of [leader, 'c3']) if (!this.#up.has(id)) await this.up(id);
+    for (const id of [leader, 'c3']) if (!this.#connected.has(id)) await this.up(id);
     await this.hears({ kind: 'heartbeat', term, readRound: 0, commit: 0 });
   }
 
@@ -120,8 +123,8 @@ export class LoneMember implements Transport {
   async gets(entries: readonly Entry[], commit = 0, term = 5): Promise<void> {
     const prevIndex = (entries[0]?.index ?? 1) - 1;
     const prevTerm = prevIndex <= firstMembers.length ? 1 : term;
-    const own = entries.map((entry) => ({ ...entry, term }));
-    await this.hears({ kind: 'append', term, prevIndex, prevTerm, entries: own, commit });
+    const entriesInTerm = entries.map((entry) => ({ ...entry, term }));
+    await this.hears({ kind: 'append', term, prevIndex, prevTerm, entries: entriesInTerm, commit });
   }
 
   // Transport
@@ -147,7 +150,7 @@ export class LoneMember implements Transport {
   }
 
   connected(node: NodeId): boolean {
-    return this.#up.has(node);
+    return this.#connected.has(node);
   }
 
   stats(): [] {

@@ -32,15 +32,15 @@ export async function temporaryDirectory(): Promise<AsyncDisposable & { readonly
 
 /** Builds the options for `startMember` from command-line arguments. */
 export function startOptions(
-  words: readonly string[],
+  args: readonly string[],
   log: RecordingLog,
-  more: Partial<StartOptions> = {},
+  overrides: Partial<StartOptions> = {},
   program: Program = etcd2,
 ): StartOptions {
-  const read = readConfig(words, {}, program);
-  if (read.kind === 'exit') throw new Error(`bad flags in a test: ${read.stderr}`);
+  const parsed = readConfig(args, {}, program);
+  if (parsed.kind === 'exit') throw new Error(`bad flags in a test: ${parsed.stderr}`);
   return {
-    config: read.config,
+    config: parsed.config,
     clock: systemClock,
     prng: randomPrng(),
     logger: log,
@@ -51,20 +51,20 @@ export function startOptions(
     commandLine: ['etcd2'],
     onFatal: (error) => log.error(String(error)),
     onRemoved: () => undefined,
-    ...more,
+    ...overrides,
   };
 }
 
 /** Starts a member from command-line arguments. Throws if it starts as a proxy instead. */
 export async function start(
-  words: readonly string[],
+  args: readonly string[],
   log = new RecordingLog(),
-  more: Partial<StartOptions> = {},
+  overrides: Partial<StartOptions> = {},
   program: Program = etcd2,
 ): Promise<RunningMember> {
-  const started = await startMember(startOptions(words, log, more, program));
-  if (started.kind !== 'member') throw new Error('started as a proxy');
-  return started;
+  const member = await startMember(startOptions(args, log, overrides, program));
+  if (member.kind !== 'member') throw new Error('started as a proxy');
+  return member;
 }
 
 /**
@@ -92,26 +92,26 @@ export function singleMemberWords(dataDir: string, peerUrl = 'http://127.0.0.1:2
 
 /** Starts a single-member cluster, and waits for its startup writes. */
 export async function startSingleMember(
-  words: readonly string[] = [],
+  args: readonly string[] = [],
   program: Program = etcd2,
 ): Promise<TestMember> {
   const directory = await temporaryDirectory();
   const log = new RecordingLog();
-  const levels: string[] = [];
-  const all = [...singleMemberWords(directory.path), ...words];
-  const more = { setLogLevel: (level: string) => void levels.push(level) };
-  const started = await start(all, log, more, program);
-  const url = started.clientUrls[0]!;
+  const logLevels: string[] = [];
+  const allArgs = [...singleMemberWords(directory.path), ...args];
+  const overrides = { setLogLevel: (level: string) => void logLevels.push(level) };
+  const member = await start(allArgs, log, overrides, program);
+  const url = member.clientUrls[0]!;
   await settled(url);
   return {
     url,
-    clientUrls: started.clientUrls,
-    peerUrl: started.peerUrls[0]!,
-    memberId: started.memberId,
-    clusterId: started.clusterId,
+    clientUrls: member.clientUrls,
+    peerUrl: member.peerUrls[0]!,
+    memberId: member.memberId,
+    clusterId: member.clusterId,
     log,
-    levels,
-    [Symbol.asyncDispose]: () => end(started, directory),
+    levels: logLevels,
+    [Symbol.asyncDispose]: () => stopAndCleanUp(member, directory),
   };
 }
 
@@ -119,17 +119,17 @@ export async function startSingleMember(
  * Starts a member that all tests of the file or `describe` block share. The result is empty until
  * `beforeAll` has run.
  */
-export function sharedMember(words: readonly string[] = [], program: Program = etcd2): TestMember {
+export function sharedMember(args: readonly string[] = [], program: Program = etcd2): TestMember {
   const member = {} as TestMember;
   beforeAll(async () => {
-    Object.assign(member, await startSingleMember(words, program));
+    Object.assign(member, await startSingleMember(args, program));
   });
   afterAll(() => member[Symbol.asyncDispose]());
   return member;
 }
 
-async function end(started: RunningMember, directory: AsyncDisposable): Promise<void> {
-  await started.stop({ graceMs: 0 });
+async function stopAndCleanUp(member: RunningMember, directory: AsyncDisposable): Promise<void> {
+  await member.stop({ graceMs: 0 });
   await directory[Symbol.asyncDispose]();
 }
 
@@ -137,10 +137,10 @@ async function end(started: RunningMember, directory: AsyncDisposable): Promise<
 export async function settled(url: string): Promise<void> {
   await poll(
     async () => {
-      const answer = await exchange(url, { method: 'HEAD', path: '/v2/keys' }).catch(
+      const response = await exchange(url, { method: 'HEAD', path: '/v2/keys' }).catch(
         () => undefined,
       );
-      return Number(answer?.headers['x-etcd-index'] ?? 0) >= 3 ? true : undefined;
+      return Number(response?.headers['x-etcd-index'] ?? 0) >= 3 ? true : undefined;
     },
     { what: 'the startup writes', timeoutMs: 15_000, clock: systemClock },
   );

@@ -15,7 +15,7 @@ export const dataDir = '/data';
 export const walFolder = `${dataDir}/member/wal`;
 export const snapFolder = `${dataDir}/member/snap`;
 
-export function options(fs: DiskFs, more: Partial<DataDirOptions> = {}): DataDirOptions {
+export function options(fs: DiskFs, overrides: Partial<DataDirOptions> = {}): DataDirOptions {
   return {
     dataDir,
     clock: new ManualClock(),
@@ -24,34 +24,34 @@ export function options(fs: DiskFs, more: Partial<DataDirOptions> = {}): DataDir
     segmentBytes: 4096,
     reserveBytes: 2048,
     fs,
-    ...more,
+    ...overrides,
   };
 }
 
 export async function create(
   fs: DiskFs,
   member: { readonly entries?: readonly Entry[]; readonly hardState?: HardState } = {},
-  more: Partial<DataDirOptions> = {},
+  overrides: Partial<DataDirOptions> = {},
 ): Promise<void> {
   const { entries = [], hardState = hard(0) } = member;
-  await createMember(options(fs, more), { identity, hardState, entries });
+  await createMember(options(fs, overrides), { identity, hardState, entries });
 }
 
 export async function open(
   fs: DiskFs,
-  more: Partial<DataDirOptions> & { readonly logger?: Logger } = {},
+  overrides: Partial<DataDirOptions> & { readonly logger?: Logger } = {},
 ): Promise<{ readonly recovered: RecoveredState; readonly storage: FileStorage }> {
-  return openMember(options(fs, more), () => undefined);
+  return openMember(options(fs, overrides), () => undefined);
 }
 
 /** Creates and opens a new member's storage on an in-memory disk. */
 export async function openNew(
   member: Parameters<typeof create>[1] = {},
-  more: Partial<DataDirOptions> = {},
+  overrides: Partial<DataDirOptions> = {},
 ): Promise<{ readonly disk: MemoryDisk; readonly storage: FileStorage }> {
   const disk = new MemoryDisk();
   await create(disk, member);
-  const { storage } = await open(disk, more);
+  const { storage } = await open(disk, overrides);
   return { disk, storage };
 }
 
@@ -70,11 +70,11 @@ export async function snapshot(
   meta: { readonly index: number; readonly term: number },
   text: string,
 ): Promise<void> {
-  const full = { ...meta, voters: ['a1'] };
-  const writer = await storage.createSnapshot(full);
+  const fullMeta = { ...meta, voters: ['a1'] };
+  const writer = await storage.createSnapshot(fullMeta);
   await writer.write(Buffer.from(text));
   await writer.finish();
-  await storage.commitSnapshot(full);
+  await storage.commitSnapshot(fullMeta);
 }
 
 /** Installs a snapshot from the leader, which replaces the entire log. */
@@ -92,7 +92,7 @@ export async function install(
 
 /** Returns the content of the recovered snapshot as text. */
 export function snapshotText(recovered: RecoveredState): string | undefined {
-  const { snapshot: found } = recovered;
-  if (found === undefined) return undefined;
-  return [...found.chunks].map((chunk) => Buffer.from(chunk).toString()).join('');
+  const { snapshot } = recovered;
+  if (snapshot === undefined) return undefined;
+  return [...snapshot.chunks].map((chunk) => Buffer.from(chunk).toString()).join('');
 }

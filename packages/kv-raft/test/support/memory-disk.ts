@@ -32,8 +32,12 @@ type Inode = {
   /** The byte ranges that the next sync makes durable. A failed sync clears them. */
   dirty: (readonly [number, number])[];
 };
-type Names = Map<string, Inode | Directory>;
-type Directory = { readonly kind: 'directory'; cached: Names; durable: Names };
+type DirectoryEntries = Map<string, Inode | Directory>;
+type Directory = {
+  readonly kind: 'directory';
+  cached: DirectoryEntries;
+  durable: DirectoryEntries;
+};
 
 export class MachineStopped extends Error {}
 
@@ -45,16 +49,17 @@ export class MemoryDisk implements DiskFs {
   readonly opened = new Set<DiskFile>();
   readonly #root: Directory;
 
-  constructor(root: Directory = directory()) {
+  constructor(root: Directory = emptyDirectory()) {
     this.#root = root;
   }
 
   /** Throws `MachineStopped` from operation `operationNumber` on, counting from 1. */
-  stopAt(number: number): void {
-    let seen = 0;
+  stopAt(operationNumber: number): void {
+    let count = 0;
     this.intercept = () => {
-      seen += 1;
-      if (seen >= number) throw new MachineStopped(`stopped at operation ${number}`);
+      count += 1;
+      if (count >= operationNumber)
+        throw new MachineStopped(`stopped at operation ${operationNumber}`);
     };
   }
 
@@ -66,23 +71,24 @@ export class MemoryDisk implements DiskFs {
   }
 
   /** Returns the disk as a restarted process would find it. */
-  crash(how: CrashKind): MemoryDisk {
-    const kept = how.kind === 'process' || (how.kind === 'torn' && how.prng.next() < 0.5);
+  crash(crash: CrashKind): MemoryDisk {
+    const keepsUnsyncedNames =
+      crash.kind === 'process' || (crash.kind === 'torn' && crash.prng.next() < 0.5);
     const copies = new Map<Inode | Directory, Inode | Directory>();
     const copy = (node: Inode | Directory): Inode | Directory => {
-      const known = copies.get(node);
-      if (known !== undefined) return known;
-      const made = node.kind === 'file' ? fileAfter(node, how) : directory();
-      copies.set(node, made);
-      if (node.kind === 'file' || made.kind === 'file') return made;
-      for (const [name, child] of kept ? node.cached : node.durable) {
-        made.cached.set(name, copy(child));
+      const existingCopy = copies.get(node);
+      if (existingCopy !== undefined) return existingCopy;
+      const nodeCopy = node.kind === 'file' ? fileAfterCrash(node, crash) : emptyDirectory();
+      copies.set(node, nodeCopy);
+      if (node.kind === 'file' || nodeCopy.kind === 'file') return nodeCopy;
+      for (const [name, child] of keepsUnsyncedNames ? node.cached : node.durable) {
+        nodeCopy.cached.set(name, copy(child));
       }
       // After a process crash, a power failure can still lose the names that were never synced.
-      for (const [name, child] of how.kind === 'process' ? node.durable : made.cached) {
-        made.durable.set(name, how.kind === 'process' ? copy(child) : child);
+      for (const [name, child] of crash.kind === 'process' ? node.durable : nodeCopy.cached) {
+        nodeCopy.durable.set(name, crash.kind === 'process' ? copy(child) : child);
       }
-      return made;
+      return nodeCopy;
     };
     return new MemoryDisk(copy(this.#root) as Directory);
   }
@@ -103,44 +109,44 @@ export class MemoryDisk implements DiskFs {
     inode.durable = Buffer.from(bytes);
   }
 
-  async open(path: string, how: Opening): Promise<DiskFile> {
+  async open(path: string, mode: Opening): Promise<DiskFile> {
     await Promise.resolve();
-    if (how === 'create') {
-      this.#announce('create', path);
+    if (mode === 'create') {
+      this.#recordOperation('create', path);
       const parent = this.#directory(dirname(path));
       if (parent.cached.has(basename(path))) throw systemError('EEXIST', { kind: 'create', path });
-      parent.cached.set(basename(path), file(Buffer.alloc(0)));
+      parent.cached.set(basename(path), createInode(Buffer.alloc(0)));
     }
-    if (how !== 'create') this.interceptRead(path);
+    if (mode !== 'create') this.interceptRead(path);
     const inode = this.#file(path);
     /** Makes all dirty bytes durable, or only those in `range`. */
-    const flush = async (only?: readonly [number, number]): Promise<void> => {
+    const flush = async (range?: readonly [number, number]): Promise<void> => {
       await Promise.resolve();
       try {
-        this.#announce('sync', path);
+        this.#recordOperation('sync', path);
       } catch (error) {
         if (!(error instanceof MachineStopped)) inode.dirty = [];
         throw error;
       }
       const synced = Buffer.alloc(inode.cached.length);
       inode.durable.copy(synced);
-      for (const [begin, end] of only === undefined ? inode.dirty : [only]) {
-        inode.cached.copy(synced, begin, begin, end);
+      for (const [start, end] of range === undefined ? inode.dirty : [range]) {
+        inode.cached.copy(synced, start, start, end);
       }
       inode.durable = synced;
-      if (only === undefined) inode.dirty = [];
+      if (range === undefined) inode.dirty = [];
     };
-    const opened: DiskFile = {
+    const handle: DiskFile = {
       writeAt: async (bytes, position) => {
         await Promise.resolve();
-        this.#announce('write', path, bytes.length);
+        this.#recordOperation('write', path, bytes.length);
         const length = Math.max(inode.cached.length, position + bytes.length);
         const grown = Buffer.alloc(length);
         inode.cached.copy(grown);
         grown.set(bytes, position);
         inode.cached = grown;
         inode.dirty.push([position, position + bytes.length]);
-        if (how === 'durable') await flush([position, position + bytes.length]);
+        if (mode === 'durable') await flush([position, position + bytes.length]);
       },
       readAt: async (length, position) => {
         await Promise.resolve();
@@ -153,11 +159,11 @@ export class MemoryDisk implements DiskFs {
       },
       close: async () => {
         await Promise.resolve();
-        this.opened.delete(opened);
+        this.opened.delete(handle);
       },
     };
-    this.opened.add(opened);
-    return opened;
+    this.opened.add(handle);
+    return handle;
   }
 
   async readFile(path: string): Promise<FileContent> {
@@ -178,7 +184,7 @@ export class MemoryDisk implements DiskFs {
 
   async rename(from: string, to: string): Promise<void> {
     await Promise.resolve();
-    this.#announce('rename', from);
+    this.#recordOperation('rename', from);
     const node = this.#node(from);
     if (node === undefined) throw systemError('ENOENT', { kind: 'rename', path: from });
     this.#directory(dirname(from)).cached.delete(basename(from));
@@ -188,26 +194,26 @@ export class MemoryDisk implements DiskFs {
   async remove(path: string): Promise<void> {
     await Promise.resolve();
     if (this.#node(path) === undefined) return;
-    this.#announce('remove', path);
+    this.#recordOperation('remove', path);
     this.#directory(dirname(path)).cached.delete(basename(path));
   }
 
   async makeDirectory(path: string): Promise<void> {
     await Promise.resolve();
-    this.#announce('mkdir', path);
-    let at = this.#root;
-    for (const name of namesOf(path)) {
-      const child = at.cached.get(name) ?? directory();
+    this.#recordOperation('mkdir', path);
+    let current = this.#root;
+    for (const name of splitPath(path)) {
+      const child = current.cached.get(name) ?? emptyDirectory();
       if (child.kind === 'file') throw systemError('ENOTDIR', { kind: 'mkdir', path });
-      at.cached.set(name, child);
-      at = child;
+      current.cached.set(name, child);
+      current = child;
     }
   }
 
   async copy(from: string, to: string): Promise<void> {
     await Promise.resolve();
-    this.#announce('create', to);
-    const copied = file(Buffer.alloc(0));
+    this.#recordOperation('create', to);
+    const copied = createInode(Buffer.alloc(0));
     copied.cached = Buffer.from(this.#file(from).cached);
     copied.dirty = [[0, copied.cached.length]];
     this.#directory(dirname(to)).cached.set(basename(to), copied);
@@ -215,7 +221,7 @@ export class MemoryDisk implements DiskFs {
 
   async syncDirectory(path: string): Promise<void> {
     await Promise.resolve();
-    this.#announce('syncDirectory', path);
+    this.#recordOperation('syncDirectory', path);
     const synced = this.#directory(path);
     synced.durable = new Map(synced.cached);
   }
@@ -225,18 +231,18 @@ export class MemoryDisk implements DiskFs {
     return this.#node(path) !== undefined;
   }
 
-  #announce(kind: Operation['kind'], path: string, bytes = 0): void {
+  #recordOperation(kind: Operation['kind'], path: string, bytes = 0): void {
     const operation = { kind, path, bytes };
     this.operations.push(operation);
     this.intercept(operation);
   }
 
   #node(path: string): Inode | Directory | undefined {
-    let at: Inode | Directory | undefined = this.#root;
-    for (const name of namesOf(path)) {
-      at = at?.kind === 'directory' ? at.cached.get(name) : undefined;
+    let current: Inode | Directory | undefined = this.#root;
+    for (const name of splitPath(path)) {
+      current = current?.kind === 'directory' ? current.cached.get(name) : undefined;
     }
-    return at;
+    return current;
   }
 
   #file(path: string): Inode {
@@ -252,15 +258,15 @@ export class MemoryDisk implements DiskFs {
   }
 }
 
-function namesOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split('/').filter((name) => name !== '');
 }
 
-function directory(): Directory {
+function emptyDirectory(): Directory {
   return { kind: 'directory', cached: new Map(), durable: new Map() };
 }
 
-function file(bytes: Buffer): Inode {
+function createInode(bytes: Buffer): Inode {
   return { kind: 'file', cached: bytes, durable: Buffer.from(bytes), dirty: [] };
 }
 
@@ -269,15 +275,19 @@ export function systemError(errno: string, operation: Operation): Error {
   return Object.assign(new Error(text), { code: errno });
 }
 
-function fileAfter({ cached, durable, dirty }: Inode, how: CrashKind): Inode {
-  if (how.kind === 'process') {
-    return { ...file(Buffer.from(cached)), durable: Buffer.from(durable), dirty: [...dirty] };
+function fileAfterCrash({ cached, durable, dirty }: Inode, crash: CrashKind): Inode {
+  if (crash.kind === 'process') {
+    return {
+      ...createInode(Buffer.from(cached)),
+      durable: Buffer.from(durable),
+      dirty: [...dirty],
+    };
   }
-  if (how.kind === 'power') return file(Buffer.from(durable));
-  const bytes = Buffer.alloc(how.prng.next() < 0.5 ? cached.length : durable.length);
+  if (crash.kind === 'power') return createInode(Buffer.from(durable));
+  const bytes = Buffer.alloc(crash.prng.next() < 0.5 ? cached.length : durable.length);
   durable.copy(bytes);
   for (let offset = 0; offset < bytes.length; offset += sectorBytes) {
-    if (how.prng.next() < 0.5) cached.subarray(offset, offset + sectorBytes).copy(bytes, offset);
+    if (crash.prng.next() < 0.5) cached.subarray(offset, offset + sectorBytes).copy(bytes, offset);
   }
-  return file(bytes);
+  return createInode(bytes);
 }

@@ -23,7 +23,7 @@ type Member = { readonly transport: MemoryTransport; readonly events: TransportE
 
 export class MemoryNetwork {
   readonly #members = new Map<NodeId, Member>();
-  readonly #cut = new Set<NodeId>();
+  readonly #isolated = new Set<NodeId>();
   /** Messages for which this returns true are dropped. */
   drops: (message: Message | HostMessage, from: NodeId, to: NodeId) => boolean = () => false;
   /**
@@ -31,7 +31,7 @@ export class MemoryNetwork {
    * directions, arrive when the partition heals.
    */
   #stalled: ReadonlySet<NodeId> = new Set();
-  #late: (() => void)[] = [];
+  #delayed: (() => void)[] = [];
 
   join(self: NodeId, events: TransportEvents, snapshots: SnapshotBytes): MemoryTransport {
     const transport = new MemoryTransport(this, self, snapshots);
@@ -46,8 +46,8 @@ export class MemoryNetwork {
 
   /** Disconnects a member from all others, or reconnects it. */
   isolate(id: NodeId, isolated = true, reason: PeerDownReason = 'lost'): void {
-    if (isolated) this.#cut.add(id);
-    else this.#cut.delete(id);
+    if (isolated) this.#isolated.add(id);
+    else this.#isolated.delete(id);
     for (const [a, { transport }] of this.#members) {
       for (const b of this.#members.keys()) if (a === id || b === id) transport.lookAt(b, reason);
     }
@@ -56,7 +56,8 @@ export class MemoryNetwork {
   /** Holds back all messages to and from these members. The held messages are delivered when `ids` is empty. */
   stall(ids: Iterable<NodeId>): void {
     this.#stalled = new Set(ids);
-    if (this.#stalled.size === 0) for (const arrive of this.#late.splice(0)) setImmediate(arrive);
+    if (this.#stalled.size === 0)
+      for (const deliver of this.#delayed.splice(0)) setImmediate(deliver);
   }
 
   isStalled(id: NodeId): boolean {
@@ -64,14 +65,14 @@ export class MemoryNetwork {
   }
 
   /** Calls `deliver` when the message arrives. */
-  carry(from: NodeId, to: NodeId, arrive: () => void): void {
-    if (this.#stalled.has(from) || this.#stalled.has(to)) this.#late.push(arrive);
-    else setImmediate(arrive);
+  carry(from: NodeId, to: NodeId, deliver: () => void): void {
+    if (this.#stalled.has(from) || this.#stalled.has(to)) this.#delayed.push(deliver);
+    else setImmediate(deliver);
   }
 
   /** Returns `other` if it is running, neither member is isolated, and it accepts `self` as a peer. */
   reachable(self: NodeId, other: NodeId): Member | undefined {
-    if (this.#cut.has(self) || this.#cut.has(other) || self === other) return undefined;
+    if (this.#isolated.has(self) || this.#isolated.has(other) || self === other) return undefined;
     const member = this.#members.get(other);
     return member?.transport.wants(self) === true ? member : undefined;
   }
@@ -114,14 +115,14 @@ export class MemoryTransport implements Transport {
   /** Reports the connection to `id` as up or down if its state has changed. */
   lookAt(id: NodeId, reason: PeerDownReason): void {
     const other = this.#peers.has(id) ? this.#network.reachable(this.#self, id) : undefined;
-    const is = other !== undefined;
-    if (is === this.#up.has(id)) return;
-    if (is) this.#up.add(id);
+    const isReachable = other !== undefined;
+    if (isReachable === this.#up.has(id)) return;
+    if (isReachable) this.#up.add(id);
     else this.#up.delete(id);
     const events = this.#network.events(this.#self);
     setImmediate(() => {
       if (other?.transport.saysStarted(this.#self) === true) events?.onStartedBefore();
-      if (is) events?.onPeerUp(id);
+      if (isReachable) events?.onPeerUp(id);
       else events?.onPeerDown(id, reason);
     });
   }
@@ -140,10 +141,10 @@ export class MemoryTransport implements Transport {
   setPeers(peers: readonly PeerAddress[]): void {
     const ids = peers.map(({ id }) => id);
     this.#started = new Set(peers.filter(({ hasStarted }) => hasStarted).map(({ id }) => id));
-    const touched = new Set([...this.#peers, ...ids]);
+    const affectedIds = new Set([...this.#peers, ...ids]);
     this.#peers.clear();
     for (const id of ids) this.#peers.add(id);
-    for (const id of touched) this.lookAt(id, 'lost');
+    for (const id of affectedIds) this.lookAt(id, 'lost');
     this.#network.changed(this.#self);
   }
 
@@ -176,10 +177,10 @@ export class MemoryTransport implements Transport {
     this.#network.carry(this.#self, to, () => {
       const member = this.#network.reachable(this.#self, to);
       if (member === undefined) return;
-      const raft = decodeMessage(type, payload, { from: this.#self, to });
-      if (raft !== undefined) member.events.onMessage(raft);
-      const host = raft === undefined ? decodeHostMessage(type, payload) : undefined;
-      if (host !== undefined) member.events.onHostMessage(this.#self, host);
+      const raftMessage = decodeMessage(type, payload, { from: this.#self, to });
+      if (raftMessage !== undefined) member.events.onMessage(raftMessage);
+      const hostMessage = raftMessage === undefined ? decodeHostMessage(type, payload) : undefined;
+      if (hostMessage !== undefined) member.events.onHostMessage(this.#self, hostMessage);
     });
   }
 

@@ -9,7 +9,7 @@ export class MemorySnapshots implements SnapshotBytes {
   open = 0;
   abandoned = 0;
   /** Called before each chunk is read or written. */
-  beforeChunk: (what: 'read' | 'write') => void | Promise<void> = () => undefined;
+  beforeChunk: (operation: 'read' | 'write') => void | Promise<void> = () => undefined;
 
   async *read(meta: SnapshotMeta): AsyncIterable<Uint8Array> {
     for (const chunk of this.files.get(meta.index) ?? []) {

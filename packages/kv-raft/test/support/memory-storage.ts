@@ -11,7 +11,7 @@ import type {
   StorageStats,
 } from '../../src/disk/storage.js';
 
-type Held = {
+type HeldSave = {
   readonly batch: SaveBatch;
   readonly done: () => void;
   readonly fail: (e: unknown) => void;
@@ -32,7 +32,7 @@ export class MemoryStorage implements Storage {
   readonly #files = new Map<number, Uint8Array[]>();
   readonly #spaceListeners: ((state: 'full' | 'ok') => void)[] = [];
   readonly #failureListeners: ((error: unknown) => void)[] = [];
-  #held: Held[] = [];
+  #held: HeldSave[] = [];
   #holding = false;
   #failure: StorageFailure | undefined;
 
@@ -156,8 +156,8 @@ export class MemoryStorage implements Storage {
       this.#entries = [];
     }
     for (const run of batch.runs) {
-      const first = run[0]?.index ?? 0;
-      this.#entries = [...this.#entries.filter(({ index }) => index < first), ...run];
+      const firstIndex = run[0]?.index ?? 0;
+      this.#entries = [...this.#entries.filter(({ index }) => index < firstIndex), ...run];
     }
   }
 }

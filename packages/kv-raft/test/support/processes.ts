@@ -10,16 +10,19 @@ import { afterAll, onTestFinished } from 'vitest';
 import { ownNetwork } from './own-network.js';
 
 const program = join(import.meta.dirname, '../../bin/etcd2.js');
-const built = existsSync(join(import.meta.dirname, '../../dist/main.js'));
-const traces = spawnSync('strace', ['-V']).status === 0;
+const isBuilt = existsSync(join(import.meta.dirname, '../../dist/main.js'));
+const hasStrace = spawnSync('strace', ['-V']).status === 0;
 
 /** Whether tests with processes can run. If not, one line on stderr says what is missing. */
-export const canRun = say(built, 'packages/kv-raft is not built');
-export const canInject = say(canRun && traces, 'strace is not installed, or nothing is built');
+export const canRun = checkPrerequisite(isBuilt, 'packages/kv-raft is not built');
+export const canInject = checkPrerequisite(
+  canRun && hasStrace,
+  'strace is not installed, or nothing is built',
+);
 
-function say(can: boolean, missing: string): boolean {
-  if (!can) process.stderr.write(`tests with etcd2 processes are skipped: ${missing}\n`);
-  return can;
+function checkPrerequisite(isMet: boolean, missing: string): boolean {
+  if (!isMet) process.stderr.write(`tests with etcd2 processes are skipped: ${missing}\n`);
+  return isMet;
 }
 
 /** The names, addresses and data directories of a cluster's members, and their running processes. */
@@ -34,9 +37,9 @@ export class Machines {
 
   /** Creates a cluster that is cleaned up after the current test. */
   static forTest(names: readonly string[]): Machines {
-    const machines = new Machines(names);
-    onTestFinished(() => machines.end());
-    return machines;
+    const cluster = new Machines(names);
+    onTestFinished(() => cluster.end());
+    return cluster;
   }
 
   /**
@@ -44,14 +47,14 @@ export class Machines {
    * on first use.
    */
   static forAll(names: readonly string[]): () => Machines {
-    let machines: Machines | undefined;
-    afterAll(() => machines?.end());
-    return () => (machines ??= new Machines(names));
+    let cluster: Machines | undefined;
+    afterAll(() => cluster?.end());
+    return () => (cluster ??= new Machines(names));
   }
 
   async end(): Promise<void> {
     const running = [...this.#running.keys()];
-    for (const machine of running) machine.child.kill('SIGKILL');
+    for (const member of running) member.child.kill('SIGKILL');
     await Promise.all(running.map(({ exit }) => exit));
     rmSync(this.folder, { recursive: true, force: true });
   }
@@ -65,19 +68,22 @@ export class Machines {
   }
 
   /** Starts a member. `straceArgs` are the strace arguments that inject disk errors. */
-  start(name: string, inject: readonly string[] = []): Machine {
-    const peer = (one: string): string => this.clientUrl(one).replace(/2379$/, '2380');
+  start(name: string, straceArgs: readonly string[] = []): Machine {
+    const peerUrl = (memberName: string): string =>
+      this.clientUrl(memberName).replace(/2379$/, '2380');
     const flags = {
       name,
       'data-dir': this.dataDir(name),
       'listen-client-urls': this.clientUrl(name),
       'advertise-client-urls': this.clientUrl(name),
-      'listen-peer-urls': peer(name),
-      'initial-advertise-peer-urls': peer(name),
-      'initial-cluster': this.#names.map((one) => `${one}=${peer(one)}`).join(','),
+      'listen-peer-urls': peerUrl(name),
+      'initial-advertise-peer-urls': peerUrl(name),
+      'initial-cluster': this.#names
+        .map((memberName) => `${memberName}=${peerUrl(memberName)}`)
+        .join(','),
     };
-    const words = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
-    const command = [process.execPath, program, ...words];
+    const flagArgs = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
+    const command = [process.execPath, program, ...flagArgs];
     // With -D, strace runs as a detached grandchild, so the pid and exit code are the member's.
     const tracer = [
       'strace',
@@ -86,13 +92,13 @@ export class Machines {
       '-qq',
       '-o',
       join(this.folder, `${name}.trace`),
-      ...inject,
+      ...straceArgs,
     ];
-    const [file = '', ...args] = inject.length === 0 ? command : [...tracer, ...command];
-    const machine = new Machine(spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));
-    this.#running.set(machine, name);
-    void machine.exit.then(() => this.#running.delete(machine));
-    return machine;
+    const [file = '', ...args] = straceArgs.length === 0 ? command : [...tracer, ...command];
+    const member = new Machine(spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] }));
+    this.#running.set(member, name);
+    void member.exit.then(() => this.#running.delete(member));
+    return member;
   }
 
   runs(name: string): boolean {
@@ -101,7 +107,7 @@ export class Machines {
 
   /** Stops the member gracefully, if it is running. */
   async stop(name: string): Promise<void> {
-    for (const [machine, one] of this.#running) if (one === name) await machine.stop();
+    for (const [member, memberName] of this.#running) if (memberName === name) await member.stop();
   }
 
   /** Waits until a linearizable read succeeds on the member. */
@@ -115,31 +121,31 @@ export class Machines {
 
   /** Returns true if the write was acknowledged. */
   async put(name: string, key: string, value: string): Promise<boolean> {
-    const answer = await this.#ask(name, key, {
+    const response = await this.#request(name, key, {
       method: 'PUT',
       headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
       body: `value=${value}`,
     });
-    return answer?.ok === true;
+    return response?.ok === true;
   }
 
   /** Returns the response, or undefined if the request failed. */
-  async #ask(name: string, key: string, init: RequestInit = {}): Promise<Response | undefined> {
+  async #request(name: string, key: string, init: RequestInit = {}): Promise<Response | undefined> {
     const url = `${this.clientUrl(name)}/v2/keys/${key}${init.method === 'PUT' ? '' : '?quorum=true'}`;
     return fetch(url, { ...init, signal: AbortSignal.timeout(10_000) }).catch(() => undefined);
   }
 
   /** Returns the body of a linearizable read, or undefined if it failed. */
   async get(name: string, key: string): Promise<string | undefined> {
-    const answer = await this.#ask(name, key);
-    return answer?.ok === true ? answer.text() : undefined;
+    const response = await this.#request(name, key);
+    return response?.ok === true ? response.text() : undefined;
   }
 
   /** Writes a key, and returns the status and body of the response as text. */
   async putText(name: string, key: string): Promise<string> {
     const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };
-    const answer = await this.#ask(name, key, { method: 'PUT', headers, body: 'value=x' });
-    return answer === undefined ? 'no response' : `${answer.status} ${await answer.text()}`;
+    const response = await this.#request(name, key, { method: 'PUT', headers, body: 'value=x' });
+    return response === undefined ? 'no response' : `${response.status} ${await response.text()}`;
   }
 }
 

@@ -9,16 +9,18 @@ import { ownNetwork } from './own-network.js';
 /** PATH without this repository's commands. */
 const searchPath = (process.env['PATH'] ?? '')
   .split(':')
-  .filter((folder) => !folder.includes('node_modules'))
+  .filter((dir) => !dir.includes('node_modules'))
   .join(':');
 
 /** Returns the environment without any etcd or Corral settings that the developer may have. */
-export function cleanEnvironment(more: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
-  const kept = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
-  return { ...Object.fromEntries(kept), PATH: searchPath, ...more };
+export function cleanEnvironment(
+  extraVariables: Readonly<Record<string, string>> = {},
+): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|CORRAL_)/.test(name));
+  return { ...Object.fromEntries(inherited), PATH: searchPath, ...extraVariables };
 }
 
-function isThere(program: string): boolean {
+function isInstalled(program: string): boolean {
   if (versionOf(program).startsWith('3.4.')) return true;
   console.log(`${program} 3.4 is not installed: skipping the tests that need it`);
   return false;
@@ -33,8 +35,8 @@ export function versionOf(program: string): string {
 }
 
 /** Whether etcd and etcdctl 3.4 are installed (Debian packages etcd-server and etcd-client). */
-export const etcdFound = isThere('etcd');
-export const etcdctlFound = isThere('etcdctl');
+export const etcdFound = isInstalled('etcd');
+export const etcdctlFound = isInstalled('etcdctl');
 
 export const ownEtcdctl = join(import.meta.dirname, '../../../../node_modules/.bin/etcdctl');
 
@@ -43,12 +45,12 @@ export type Ran = { readonly code: number; readonly stdout: string; readonly std
 /** Runs a program to completion. Does not reject on a nonzero exit code. */
 export function run(
   program: string,
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<Ran> {
   return new Promise((resolve) => {
     const options = { env: cleanEnvironment(environment) };
-    execFile(program, words, options, (error, stdout, stderr) => {
+    execFile(program, args, options, (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
     });
   });
@@ -57,15 +59,15 @@ export function run(
 /** Sends `signal` to a child process, and waits for it to exit. */
 export async function endChild(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
-  const gone = once(child, 'exit');
+  const exited = once(child, 'exit');
   child.kill(signal);
-  await gone;
+  await exited;
 }
 
 let etcdsStarted = 0;
 
 /** Starts a real single-member etcd with the v2 API enabled. */
-export async function startEtcd(words: readonly string[] = []): Promise<
+export async function startEtcd(args: readonly string[] = []): Promise<
   AsyncDisposable & {
     readonly url: string;
     readonly peerUrl: string;
@@ -106,7 +108,7 @@ export async function startEtcd(words: readonly string[] = []): Promise<
       '10',
       '--election-timeout',
       '50',
-      ...words,
+      ...args,
     ],
     { stdio: 'ignore', env: cleanEnvironment() },
   );

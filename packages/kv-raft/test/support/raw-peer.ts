@@ -17,8 +17,8 @@ export function frame(type: number, payload: Uint8Array = new Uint8Array(0)): Bu
 
 /** Encodes the first bytes that a dialing peer sends. */
 export function helloBytes(hello: Partial<Record<keyof Hello, unknown>>): Buffer {
-  const whole = { protocol: 1, clusterId: 'c1', from: 'b', to: 'a', ...hello } as Hello;
-  const { parts } = encodeJson(frameType.hello, whole);
+  const fullHello = { protocol: 1, clusterId: 'c1', from: 'b', to: 'a', ...hello } as Hello;
+  const { parts } = encodeJson(frameType.hello, fullHello);
   return Buffer.concat([magic, frame(frameType.hello, Buffer.concat(parts))]);
 }
 
@@ -41,13 +41,13 @@ export class RawConnection {
     const reader = new FrameReader((type, payload) => {
       this.frames.push({ type, payload: Buffer.from(payload) });
     });
-    let readable = true;
+    let isFramed = true;
     socket.on('data', (chunk: Buffer) => {
       this.text += chunk.toString('latin1');
       try {
-        if (readable) reader.push(chunk);
+        if (isFramed) reader.push(chunk);
       } catch {
-        readable = false;
+        isFramed = false;
       }
     });
     socket.on('error', () => undefined);
@@ -60,11 +60,11 @@ export class RawConnection {
   /** Waits for the response to the hello, and returns it without `wallTime`. */
   async answer(): Promise<HelloAnswer> {
     for (;;) {
-      const [first] = this.frames;
-      if (first !== undefined) {
-        const withoutClock = (key: string, value: unknown): unknown =>
+      const [firstFrame] = this.frames;
+      if (firstFrame !== undefined) {
+        const omitWallTime = (key: string, value: unknown): unknown =>
           key === 'wallTime' ? undefined : value;
-        return JSON.parse(first.payload.toString(), withoutClock) as HelloAnswer;
+        return JSON.parse(firstFrame.payload.toString(), omitWallTime) as HelloAnswer;
       }
       if (this.socket.destroyed) throw new Error('the connection closed without a response');
       await Promise.race([once(this.socket, 'data'), this.closed]);
@@ -83,13 +83,13 @@ export async function dialRaw(port: number): Promise<RawConnection> {
 export class RawListener {
   readonly server: Server;
   readonly connections: RawConnection[] = [];
-  #waiting: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
 
   constructor(server: Server) {
     this.server = server;
     server.on('connection', (socket) => {
       this.connections.push(new RawConnection(socket));
-      for (const wake of this.#waiting.splice(0)) wake();
+      for (const wake of this.#waiters.splice(0)) wake();
     });
   }
 
@@ -98,11 +98,11 @@ export class RawListener {
   }
 
   /** Waits for the connection with this zero-based index. */
-  async connection(number: number): Promise<RawConnection> {
+  async connection(index: number): Promise<RawConnection> {
     for (;;) {
-      const found = this.connections[number];
-      if (found !== undefined) return found;
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      const connection = this.connections[index];
+      if (connection !== undefined) return connection;
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }
   }
 

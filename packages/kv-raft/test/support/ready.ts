@@ -1,7 +1,7 @@
 // Builds a `Ready` with defaults for the fields that a test does not set.
 import type { Ready } from '@corral/raft';
 
-export function ready(number: number, parts: Partial<Ready> = {}): Ready {
+export function ready(number: number, overrides: Partial<Ready> = {}): Ready {
   return {
     number,
     hardState: undefined,
@@ -14,7 +14,7 @@ export function ready(number: number, parts: Partial<Ready> = {}): Ready {
     failedReads: [],
     soft: undefined,
     wake: undefined,
-    mustSync: (parts.entries?.length ?? 0) > 0 || parts.snapshot !== undefined,
-    ...parts,
+    mustSync: (overrides.entries?.length ?? 0) > 0 || overrides.snapshot !== undefined,
+    ...overrides,
   };
 }

@@ -47,7 +47,7 @@ export class RecordingEvents implements TransportEvents {
   }
 
   count(line: string): number {
-    return this.lines.filter((one) => one === line).length;
+    return this.lines.filter((recorded) => recorded === line).length;
   }
 
   /**

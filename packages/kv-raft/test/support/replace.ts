@@ -10,13 +10,13 @@ import { onTestFinished } from 'vitest';
 export function replace<M extends object, K extends keyof M>(
   module: M,
   name: K,
-  make: (original: M[K]) => M[K],
+  createReplacement: (original: M[K]) => M[K],
 ): void {
   const original = module[name];
-  const put = (value: M[K]): void => {
+  const install = (value: M[K]): void => {
     module[name] = value;
     syncBuiltinESMExports();
   };
-  onTestFinished(() => put(original));
-  put(make(original));
+  onTestFinished(() => install(original));
+  install(createReplacement(original));
 }

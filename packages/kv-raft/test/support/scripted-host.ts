@@ -10,14 +10,15 @@ import { MemoryStorage } from './memory-storage.js';
 import { ready } from './ready.js';
 import { turns } from './test-cluster.js';
 
-const kinds = (messages: readonly Message[]): string => messages.map(({ kind }) => kind).join();
+const formatKinds = (messages: readonly Message[]): string =>
+  messages.map(({ kind }) => kind).join();
 
 /** An entry with the text "long" takes three steps to apply. */
-class PlayedState implements HostedState {
+class FakeState implements HostedState {
   appliedIndex = 0;
   /** Whether restoring a snapshot takes two steps instead of one. */
   pauses = true;
-  #partsLeft = 0;
+  #stepsLeft = 0;
   readonly #lines: string[];
 
   constructor(lines: string[]) {
@@ -25,24 +26,24 @@ class PlayedState implements HostedState {
   }
 
   get isBusy(): boolean {
-    return this.#partsLeft > 0;
+    return this.#stepsLeft > 0;
   }
 
   apply({ index, data }: Entry): void {
     this.#lines.push(`apply ${index}`);
-    if (Buffer.from(data).toString() === 'long') this.#partsLeft = 2;
+    if (Buffer.from(data).toString() === 'long') this.#stepsLeft = 2;
     else this.appliedIndex = index;
   }
 
   continue(): void {
     if (!this.isBusy) return;
-    this.#partsLeft -= 1;
+    this.#stepsLeft -= 1;
     this.#lines.push('a part');
-    if (this.#partsLeft === 0) this.appliedIndex += 1;
+    if (this.#stepsLeft === 0) this.appliedIndex += 1;
   }
 
   *restoreInParts({ index }: SnapshotMeta): Generator<undefined, void> {
-    this.#partsLeft = 0;
+    this.#stepsLeft = 0;
     this.#lines.push(`restore ${index}`);
     if (this.pauses) yield;
     this.#lines.push(`restored ${index}`);
@@ -54,59 +55,61 @@ export class ScriptedHost {
   readonly lines: string[] = [];
   readonly clock = new ManualClock();
   readonly storage = new MemoryStorage(identity, [], hard(0));
-  readonly state = new PlayedState(this.lines);
+  readonly state = new FakeState(this.lines);
   readonly core: HostedCore & { leader: string | undefined; role: Role };
   readonly host: RaftHost;
   /** The Readys that the core will return, in order. */
   readonly #readys: Ready[] = [];
-  #number = 0;
+  #readyNumber = 0;
   #deferred: (() => void)[] = [];
   /** If set, the core throws this error when it is given a message. */
   failure: Error | undefined;
 
   constructor() {
     const { lines, clock, state, storage } = this;
-    const say = (line: string): void => void lines.push(line);
+    const record = (line: string): void => void lines.push(line);
     this.core = {
       leader: undefined,
       role: 'follower',
       term: 3,
       hasReady: () => this.#readys.length > 0,
       ready: () => this.#readys.shift() ?? ready(0),
-      saved: (number) => say(`saved ${number}`),
-      tick: () => say('tick'),
-      wake: (token) => say(`wake ${token}`),
+      saved: (number) => record(`saved ${number}`),
+      tick: () => record('tick'),
+      wake: (token) => record(`wake ${token}`),
       step: ({ kind, from, term }) => {
         if (this.failure !== undefined) throw this.failure;
-        say(`${kind} of ${from} in ${term}`);
+        record(`${kind} of ${from} in ${term}`);
       },
     };
     const listener: HostListener = {
       onTick: () => undefined,
-      beforeTurn: () => say('turn'),
-      onNewEntries: (entries) => entries.length > 0 && say(`new ${entries.length}`),
-      onSoftState: ({ role }) => say(role),
-      onRead: (id, index) => say(`read ${id} at ${index}`),
-      onReadFailed: (id) => say(`read ${id} failed`),
-      onApplied: () => say('applied'),
-      onRestored: () => say('all is new'),
-      onFatal: (error) => say(`fatal: ${(error as Error).message}`),
+      beforeTurn: () => record('turn'),
+      onNewEntries: (entries) => entries.length > 0 && record(`new ${entries.length}`),
+      onSoftState: ({ role }) => record(role),
+      onRead: (id, index) => record(`read ${id} at ${index}`),
+      onReadFailed: (id) => record(`read ${id} failed`),
+      onApplied: () => record('applied'),
+      onRestored: () => record('all is new'),
+      onFatal: (error) => record(`fatal: ${(error as Error).message}`),
     };
     this.host = new RaftHost({
       self: 'me',
       core: this.core,
       storage: {
         save: (batch) => {
-          say(`write ${batch.runs.flat().length}, commit ${batch.hardState?.commit}`);
+          record(`write ${batch.runs.flat().length}, commit ${batch.hardState?.commit}`);
           return storage.save(batch);
         },
         readSnapshot: (meta) => storage.readSnapshot(meta),
       },
-      transport: { send: (messages) => messages.length > 0 && say(`send ${kinds(messages)}`) },
+      transport: {
+        send: (messages) => messages.length > 0 && record(`send ${formatKinds(messages)}`),
+      },
       stats: { onSend: () => undefined },
       applier: state,
       snapshotter: {
-        installed: (index, bytes) => say(`snapshot ${index} has ${bytes} bytes`),
+        installed: (index, bytes) => record(`snapshot ${index} has ${bytes} bytes`),
         maybeStart: () => undefined,
       },
       clock,
@@ -118,9 +121,9 @@ export class ScriptedHost {
   }
 
   /** Queues a Ready for the core to return. */
-  wants(parts: Partial<Ready>): void {
-    this.#number += 1;
-    this.#readys.push(ready(this.#number, parts));
+  wants(overrides: Partial<Ready>): void {
+    this.#readyNumber += 1;
+    this.#readys.push(ready(this.#readyNumber, overrides));
   }
 
   /** Runs one pass of the event loop, and returns the lines that it recorded. */
@@ -132,9 +135,9 @@ export class ScriptedHost {
 
   /** Runs passes until nothing is deferred, and returns the lines of each pass. */
   async passes(): Promise<string[][]> {
-    const all: string[][] = [];
-    while (this.#deferred.length > 0) all.push(await this.pass());
-    return all;
+    const linesPerPass: string[][] = [];
+    while (this.#deferred.length > 0) linesPerPass.push(await this.pass());
+    return linesPerPass;
   }
 
   async started(): Promise<this> {
@@ -145,13 +148,13 @@ export class ScriptedHost {
   }
 
   /** Queues a Ready, and runs one iteration of the host. */
-  async turn(parts: Partial<Ready>): Promise<string[]> {
-    this.wants(parts);
+  async turn(overrides: Partial<Ready>): Promise<string[]> {
+    this.wants(overrides);
     this.host.schedule();
     return this.pass();
   }
 }
 
-export function textEntries(first: number, ...texts: readonly string[]): Entry[] {
-  return texts.map((text, i) => entry(first + i, 1, text));
+export function textEntries(firstIndex: number, ...texts: readonly string[]): Entry[] {
+  return texts.map((text, i) => entry(firstIndex + i, 1, text));
 }

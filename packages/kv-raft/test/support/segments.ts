@@ -13,18 +13,22 @@ export async function lastIn(disk: MemoryDisk): Promise<string> {
   return (await segments(disk)).at(-1) ?? '';
 }
 
-export type Place = { readonly path: string; readonly offset: number; readonly end: number };
+export type RecordLocation = {
+  readonly path: string;
+  readonly offset: number;
+  readonly end: number;
+};
 
 /** Returns the start and end offsets of each record in a segment. */
-export function recordsIn(disk: MemoryDisk, name: string): Place[] {
+export function recordsIn(disk: MemoryDisk, name: string): RecordLocation[] {
   const path = `${walFolder}/${name}`;
   const bytes = disk.bytes(path);
-  const places: Place[] = [];
+  const locations: RecordLocation[] = [];
   let offset = segmentHeadBytes;
   for (;;) {
     const record = readRecord(bytes, offset);
-    if (record === undefined) return places;
-    places.push({ path, offset, end: offset + record.length });
+    if (record === undefined) return locations;
+    locations.push({ path, offset, end: offset + record.length });
     offset += record.length;
   }
 }

@@ -65,14 +65,14 @@ export const idleBackend: Backend = {
 
 /** `afterRequest` runs right after each request is passed to the API. `hasher` hashes passwords. */
 export async function serve(
-  change: Partial<Backend>,
+  overrides: Partial<Backend>,
   afterRequest: (app: App) => void = () => undefined,
   hasher?: PasswordHasher,
   options: { readonly profiling?: boolean } = {},
 ): Promise<AsyncDisposable & { readonly url: string; readonly log: RecordingLog }> {
   const log = new RecordingLog();
   const app = createApp({
-    backend: { ...idleBackend, ...change },
+    backend: { ...idleBackend, ...overrides },
     clock: systemClock,
     logger: log,
     corsOrigins: [],

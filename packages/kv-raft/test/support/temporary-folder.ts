@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 
 /** Creates a directory that is removed when the current test finishes. */
 export function temporaryFolder(parent = tmpdir()): string {
-  const folder = realpathSync(mkdtempSync(join(parent, 'corral-kv-')));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = realpathSync(mkdtempSync(join(parent, 'corral-kv-')));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }

@@ -35,8 +35,8 @@ export function set(key: string, value = 'x'): Command {
 }
 
 /** Lets the event loop run for a number of iterations. */
-export async function turns(times = 40): Promise<void> {
-  for (let i = 0; i < times; i += 1) await new Promise((resolve) => setImmediate(resolve));
+export async function turns(iterations = 40): Promise<void> {
+  for (let i = 0; i < iterations; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
 export class TestCluster {
@@ -46,7 +46,7 @@ export class TestCluster {
   readonly log = new RecordingLog();
   readonly #ids: readonly NodeId[];
   readonly #options: ClusterOptions;
-  #lives = 0;
+  #startCount = 0;
 
   constructor(ids: readonly NodeId[], options: ClusterOptions = {}) {
     this.#ids = ids;
@@ -55,9 +55,9 @@ export class TestCluster {
   }
 
   /** Starts a founding member, or restarts a member from `storage`. */
-  start(id: NodeId, storage = this.#firstStorage(id)): TestMember {
-    this.#lives += 1;
-    const fatal: unknown[] = [];
+  start(id: NodeId, storage = this.#createBootstrapStorage(id)): TestMember {
+    this.#startCount += 1;
+    const fatalErrors: unknown[] = [];
     const server = new EtcdServer({
       name: `name-${id}`,
       advertiseClientUrls: [`http://${id}:2379`],
@@ -69,25 +69,25 @@ export class TestCluster {
           read: (meta) => storage.readSnapshot(meta),
           create: (meta) => storage.createSnapshot(meta),
         }),
-      raft: { ...defaultConfig, random: seededPrng(this.#lives) },
+      raft: { ...defaultConfig, random: seededPrng(this.#startCount) },
       tickMs,
       snapshotCount: 10_000,
       strictReconfigCheck: true,
       quorumRead: 'index',
       failover: 'quick',
-      session: 1000 * this.#lives,
+      session: 1000 * this.#startCount,
       clock: this.clock,
       logger: this.log,
       setLogLevel: () => undefined,
       defer: (run) => void setImmediate(run),
-      onFatal: (error) => fatal.push(error),
+      onFatal: (error) => fatalErrors.push(error),
       onRemoved: () => {
         member.removed = true;
       },
       v3: this.#options.makeV3?.(id, this.clock),
       ...this.#options,
     });
-    const member: TestMember = { id, storage, server, fatal, removed: false };
+    const member: TestMember = { id, storage, server, fatal: fatalErrors, removed: false };
     this.members.set(id, member);
     server.start();
     return member;
@@ -113,34 +113,34 @@ export class TestCluster {
   }
 
   /** Advances the clock until `probe` returns a value. Fails after ten simulated seconds. */
-  async until<T>(what: string, found: () => T | undefined): Promise<T> {
-    for (let waited = 0; waited < 10_000; waited += tickMs / 2) {
-      const result = found();
+  async until<T>(description: string, probe: () => T | undefined): Promise<T> {
+    for (let waitedMs = 0; waitedMs < 10_000; waitedMs += tickMs / 2) {
+      const result = probe();
       if (result !== undefined) return result;
       await this.clock.advance(tickMs / 2);
       await turns();
     }
     const raft = [...this.members].map(([id, { server }]) => [id, server.backend.raft]);
-    throw new Error(`${what}: timed out after ten seconds; ${JSON.stringify(raft)}`);
+    throw new Error(`${description}: timed out after ten seconds; ${JSON.stringify(raft)}`);
   }
 
   /** Waits until all members, apart from those in `except`, agree on a leader among themselves. */
   async leader(except: readonly NodeId[] = []): Promise<TestMember> {
     return this.until('an agreed leader', () => {
-      const asked = [...this.members.values()].filter(({ id }) => !except.includes(id));
-      const ids = new Set(asked.map(({ server }) => server.backend.raft.leaderId));
+      const candidates = [...this.members.values()].filter(({ id }) => !except.includes(id));
+      const ids = new Set(candidates.map(({ server }) => server.backend.raft.leaderId));
       const [id] = ids;
       if (ids.size !== 1 || id === undefined || except.includes(id)) return undefined;
-      return asked.find((member) => member.id === id);
+      return candidates.find((member) => member.id === id);
     });
   }
 
   /** Waits for a leader, and returns the two followers of a three-member cluster. */
   async followers(): Promise<readonly [TestMember, TestMember]> {
     const leader = await this.leader();
-    const [one, other] = [...this.members.values()].filter((member) => member !== leader);
-    if (one === undefined || other === undefined) throw new Error('no followers');
-    return [one, other];
+    const [first, second] = [...this.members.values()].filter((member) => member !== leader);
+    if (first === undefined || second === undefined) throw new Error('no followers');
+    return [first, second];
   }
 
   /** Advances the clock until `promise` resolves. */
@@ -166,7 +166,7 @@ export class TestCluster {
     return result.ok ? result.event.node.value : undefined;
   }
 
-  #firstStorage(id: NodeId): MemoryStorage {
+  #createBootstrapStorage(id: NodeId): MemoryStorage {
     const entries = this.#ids.map((node, i) => memberEntry(i + 1, node));
     const hardState = { term: 1, vote: undefined, commit: entries.length };
     return new MemoryStorage({ clusterId: 'c1', memberId: id }, entries, hardState);
@@ -175,9 +175,9 @@ export class TestCluster {
 
 /** Starts a cluster that is closed when the test finishes. */
 export function cluster(ids = ['a1', 'b2', 'c3'], options: ClusterOptions = {}): TestCluster {
-  const made = new TestCluster(ids, options);
-  onTestFinished(() => made.close());
-  return made;
+  const cluster = new TestCluster(ids, options);
+  onTestFinished(() => cluster.close());
+  return cluster;
 }
 
 /** Waits until `member` sees a published name for every member. */
@@ -194,8 +194,8 @@ export function namesPublished(cluster: TestCluster, member: TestMember): Promis
 export async function takesChanges(cluster: TestCluster, member: TestMember): Promise<void> {
   await namesPublished(cluster, member);
   const { clock } = cluster;
-  const since = clock.now();
+  const startTime = clock.now();
   await cluster.until('five seconds of connection time', () =>
-    clock.now() - since > 5_000 ? true : undefined,
+    clock.now() - startTime > 5_000 ? true : undefined,
   );
 }

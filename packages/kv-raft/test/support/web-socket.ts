@@ -17,10 +17,10 @@ export type Said = {
 };
 
 const mask = Buffer.from([0x12, 0x34, 0x56, 0x78]);
-const names: Readonly<Record<number, string>> = { 0x81: 'text', 0x88: 'close', 0x8a: 'pong' };
+const frameNames: Readonly<Record<number, string>> = { 0x81: 'text', 0x88: 'close', 0x8a: 'pong' };
 
-export function frameOf({ opcode = 1, payload, ...more }: Said): Buffer {
-  const { isLast = true, isMasked = true, reserved = 0 } = more;
+export function encodeFrame({ opcode = 1, payload, ...options }: Said): Buffer {
+  const { isLast = true, isMasked = true, reserved = 0 } = options;
   const body = Buffer.from(payload);
   const maskBit = isMasked ? 0x80 : 0;
   const head = Buffer.alloc(body.length < 126 ? 2 : body.length < 65_536 ? 4 : 10);
@@ -29,20 +29,20 @@ export function frameOf({ opcode = 1, payload, ...more }: Said): Buffer {
   if (head.length === 4) head.writeUInt16BE(body.length, 2);
   if (head.length === 10) head.writeBigUInt64BE(BigInt(body.length), 2);
   if (!isMasked) return Buffer.concat([head, body]);
-  return Buffer.concat([head, mask, body.map((byte, at) => byte ^ (mask[at % 4] as number))]);
+  return Buffer.concat([head, mask, body.map((byte, i) => byte ^ (mask[i % 4] as number))]);
 }
 
 export class WebSocketClient implements Disposable {
   readonly head: IncomingMessage;
   readonly #socket: Socket;
-  readonly #pieces: AsyncIterator<Buffer>;
+  readonly #chunks: AsyncIterator<Buffer>;
   #bytes: Buffer;
 
-  private constructor(head: IncomingMessage, socket: Socket, first: Buffer) {
+  private constructor(head: IncomingMessage, socket: Socket, initialBytes: Buffer) {
     this.head = head;
     this.#socket = socket;
-    this.#bytes = first;
-    this.#pieces = (socket as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
+    this.#bytes = initialBytes;
+    this.#chunks = (socket as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
   }
 
   /** Rejects with the HTTP status if the server does not upgrade the connection. */
@@ -53,7 +53,7 @@ export class WebSocketClient implements Disposable {
     tls: { readonly ca?: Buffer; readonly cert?: Buffer; readonly key?: Buffer } = {},
   ): Promise<WebSocketClient> {
     const { hostname, port, protocol } = new URL(url);
-    const asked = {
+    const requestOptions = {
       host: hostname,
       port,
       path,
@@ -67,11 +67,13 @@ export class WebSocketClient implements Disposable {
       },
     };
     const request: ClientRequest =
-      protocol === 'https:' ? httpsRequest({ ...asked, ...tls }) : httpRequest(asked);
+      protocol === 'https:'
+        ? httpsRequest({ ...requestOptions, ...tls })
+        : httpRequest(requestOptions);
     request.end();
     return new Promise((resolve, reject) => {
-      request.on('upgrade', (head, socket, first) => {
-        resolve(new WebSocketClient(head, socket, first));
+      request.on('upgrade', (head, socket, initialBytes) => {
+        resolve(new WebSocketClient(head, socket, initialBytes));
       });
       request.on('response', ({ statusCode }) => {
         request.destroy();
@@ -81,30 +83,34 @@ export class WebSocketClient implements Disposable {
     });
   }
 
-  say(...said: readonly (string | Said)[]): void {
-    const frames = said.map((one) => frameOf(typeof one === 'string' ? { payload: one } : one));
+  say(...messages: readonly (string | Said)[]): void {
+    const frames = messages.map((message) =>
+      encodeFrame(typeof message === 'string' ? { payload: message } : message),
+    );
     this.#socket.write(Buffer.concat(frames));
   }
 
   /** Returns the next frame, such as `text {}` or `close 1000 reason`, or 'end' if the connection has closed. */
   async hear(): Promise<string> {
     for (;;) {
-      const [first = 0, short = 0] = this.#bytes;
-      const wide = short === 127 ? 8 : short === 126 ? 2 : 0;
-      const begin = 2 + wide;
-      if (this.#bytes.length >= begin) {
-        const told = wide === 8 ? Number(this.#bytes.readBigUInt64BE(2)) : undefined;
-        const length = told ?? (wide === 2 ? this.#bytes.readUInt16BE(2) : short);
-        if (this.#bytes.length >= begin + length) {
-          const payload = this.#bytes.subarray(begin, begin + length);
-          this.#bytes = this.#bytes.subarray(begin + length);
-          const text = first === 0x88 ? reasonOf(payload) : payload.toString();
-          return `${names[first] ?? first} ${text}`.trim();
+      const [firstByte = 0, shortLength = 0] = this.#bytes;
+      const extendedLengthBytes = shortLength === 127 ? 8 : shortLength === 126 ? 2 : 0;
+      const payloadStart = 2 + extendedLengthBytes;
+      if (this.#bytes.length >= payloadStart) {
+        const length64 =
+          extendedLengthBytes === 8 ? Number(this.#bytes.readBigUInt64BE(2)) : undefined;
+        const length =
+          length64 ?? (extendedLengthBytes === 2 ? this.#bytes.readUInt16BE(2) : shortLength);
+        if (this.#bytes.length >= payloadStart + length) {
+          const payload = this.#bytes.subarray(payloadStart, payloadStart + length);
+          this.#bytes = this.#bytes.subarray(payloadStart + length);
+          const text = firstByte === 0x88 ? formatClosePayload(payload) : payload.toString();
+          return `${frameNames[firstByte] ?? firstByte} ${text}`.trim();
         }
       }
-      const more = await this.#pieces.next().catch(() => undefined);
-      if (more === undefined || more.done === true) return 'end';
-      this.#bytes = Buffer.concat([this.#bytes, more.value]);
+      const next = await this.#chunks.next().catch(() => undefined);
+      if (next === undefined || next.done === true) return 'end';
+      this.#bytes = Buffer.concat([this.#bytes, next.value]);
     }
   }
 
@@ -113,6 +119,6 @@ export class WebSocketClient implements Disposable {
   }
 }
 
-function reasonOf(payload: Buffer): string {
+function formatClosePayload(payload: Buffer): string {
   return payload.length < 2 ? '' : `${payload.readUInt16BE()} ${payload.toString('utf8', 2)}`;
 }

@@ -13,15 +13,15 @@ import type { Authority, Pair } from '@corral/kit/testing';
 import { singleMemberWords, start, temporaryDirectory } from '../support/member.js';
 
 // Each CA gets its own directory, because their certificates have the same file names.
-const [folderOfCa, folderOfOther] = [await temporaryDirectory(), await temporaryDirectory()];
+const [caDir, otherCaDir] = [await temporaryDirectory(), await temporaryDirectory()];
 afterAll(async () => {
-  await folderOfCa[Symbol.asyncDispose]();
-  await folderOfOther[Symbol.asyncDispose]();
+  await caDir[Symbol.asyncDispose]();
+  await otherCaDir[Symbol.asyncDispose]();
 });
-const ca = opensslFound ? makeAuthority(folderOfCa.path) : undefined;
-const otherCa = opensslFound ? makeAuthority(folderOfOther.path) : undefined;
+const ca = opensslFound ? makeAuthority(caDir.path) : undefined;
+const otherCa = opensslFound ? makeAuthority(otherCaDir.path) : undefined;
 
-type Served = AsyncDisposable & {
+type TlsMember = AsyncDisposable & {
   readonly url: string;
   readonly ca: Authority;
   /** The files that the member reads. */
@@ -31,29 +31,29 @@ type Served = AsyncDisposable & {
 };
 
 /** Starts a single member that serves https. */
-async function serve(words: readonly string[] = []): Promise<Served> {
+async function startTlsMember(args: readonly string[] = []): Promise<TlsMember> {
   const directory = await temporaryDirectory();
-  const folder = directory.path;
+  const dir = directory.path;
   const pair = ca!.issue('server');
   // Use copies, because tests overwrite these files.
   const files = {
-    cert: join(folder, 'server.crt'),
-    key: join(folder, 'server.key'),
-    ca: join(folder, 'trusted.crt'),
+    cert: join(dir, 'server.crt'),
+    key: join(dir, 'server.key'),
+    ca: join(dir, 'trusted.crt'),
   };
   copyFileSync(pair.cert, files.cert);
   copyFileSync(pair.key, files.key);
   copyFileSync(ca!.cert, files.ca);
   const log = new RecordingLog();
-  const listen = ['-listen-client-urls', 'https://127.0.0.1:0'];
-  const tls = ['-cert-file', files.cert, '-key-file', files.key, '-trusted-ca-file', files.ca];
-  const all = [...singleMemberWords(join(folder, 'data')), ...listen, ...tls, ...words];
-  const started = await start(all, log);
+  const listenArgs = ['-listen-client-urls', 'https://127.0.0.1:0'];
+  const tlsArgs = ['-cert-file', files.cert, '-key-file', files.key, '-trusted-ca-file', files.ca];
+  const allArgs = [...singleMemberWords(join(dir, 'data')), ...listenArgs, ...tlsArgs, ...args];
+  const started = await start(allArgs, log);
   return {
     url: started.clientUrls[0]!,
     ca: ca!,
     files,
-    folder,
+    folder: dir,
     log,
     async [Symbol.asyncDispose]() {
       await started.stop({ graceMs: 0 });
@@ -63,19 +63,19 @@ async function serve(words: readonly string[] = []): Promise<Served> {
 }
 
 /** Shares one member among the tests of a block, which must not change it. */
-function serveAll(words: readonly string[] = []): () => Served {
-  let served: Served | undefined;
+function sharedTlsMember(args: readonly string[] = []): () => TlsMember {
+  let member: TlsMember | undefined;
   beforeAll(async () => {
-    served = await serve(words);
+    member = await startTlsMember(args);
   });
-  afterAll(() => served?.[Symbol.asyncDispose]());
-  return () => served!;
+  afterAll(() => member?.[Symbol.asyncDispose]());
+  return () => member!;
 }
 
-const question = 'GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
+const versionRequest = 'GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
 
 /** Returns the response's status line, 'closed' if nothing was received, or the TLS error code. */
-function ask(
+function requestVersion(
   url: string,
   options: ConnectionOptions,
   onSession: (session: Buffer | undefined) => void = () => undefined,
@@ -86,7 +86,7 @@ function ask(
     socket.on('session', onSession);
     socket.on('secureConnect', () => {
       onSession(socket.getSession());
-      socket.write(question);
+      socket.write(versionRequest);
     });
     socket.on('data', (data: Buffer) => (text += data.toString('latin1')));
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
@@ -94,16 +94,16 @@ function ask(
   });
 }
 
-function show(pair: Pair): ConnectionOptions {
+function clientCertOptions(pair: Pair): ConnectionOptions {
   return { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
 }
 
-function trust(ca: Authority): ConnectionOptions {
+function trustOptions(ca: Authority): ConnectionOptions {
   return { ca: readFileSync(ca.cert) };
 }
 
 /** Returns the certificate that the server currently presents. */
-function certificateOf(url: string): Promise<PeerCertificate> {
+function fetchCertificate(url: string): Promise<PeerCertificate> {
   return new Promise((resolve, reject) => {
     const port = Number(new URL(url).port);
     const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false }, () => {
@@ -114,51 +114,58 @@ function certificateOf(url: string): Promise<PeerCertificate> {
   });
 }
 
-const nothing = /^(closed|ECONNRESET|ERR_SSL_.*)$/;
+const rejectionPattern = /^(closed|ECONNRESET|ERR_SSL_.*)$/;
 
 describe.runIf(opensslFound)('https on the client port', () => {
-  const shared = serveAll();
+  const getMember = sharedTlsMember();
 
   it('serves a client that trusts the CA, without a client certificate', async () => {
-    const served = shared();
+    const member = getMember();
 
-    const trusted = await ask(served.url, trust(served.ca));
-    const stranger = await ask(served.url, {});
+    const trusted = await requestVersion(member.url, trustOptions(member.ca));
+    const untrusting = await requestVersion(member.url, {});
 
     expect(trusted).toBe('HTTP/1.1 200 OK');
-    expect(stranger).toBe('UNABLE_TO_VERIFY_LEAF_SIGNATURE');
-    expect(served.url).toMatch(/^https:\/\/127\.0\.0\.1:\d+$/);
+    expect(untrusting).toBe('UNABLE_TO_VERIFY_LEAF_SIGNATURE');
+    expect(member.url).toMatch(/^https:\/\/127\.0\.0\.1:\d+$/);
   });
 
   it('rejects TLS 1.1 and accepts 1.2', async () => {
-    const served = shared();
-    const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'ALL@SECLEVEL=0' } as const;
+    const member = getMember();
+    const legacyTls = {
+      minVersion: 'TLSv1',
+      maxVersion: 'TLSv1.1',
+      ciphers: 'ALL@SECLEVEL=0',
+    } as const;
 
-    const refused = await ask(served.url, { ...trust(served.ca), ...old });
-    const taken = await ask(served.url, { ...trust(served.ca), maxVersion: 'TLSv1.2' });
+    const rejected = await requestVersion(member.url, { ...trustOptions(member.ca), ...legacyTls });
+    const accepted = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      maxVersion: 'TLSv1.2',
+    });
 
-    expect(refused).toBe('ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION');
-    expect(taken).toBe('HTTP/1.1 200 OK');
+    expect(rejected).toBe('ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION');
+    expect(accepted).toBe('HTTP/1.1 200 OK');
   });
 
   it('closes a plain HTTP connection and keeps serving', async () => {
     // Use a separate member, because it logs at most one such warning per second.
-    await using served = await serve();
-    const port = Number(new URL(served.url).port);
+    await using member = await startTlsMember();
+    const port = Number(new URL(member.url).port);
 
-    const got = await new Promise<string>((resolve) => {
+    const received = await new Promise<string>((resolve) => {
       let text = '';
-      const socket = tcpConnect({ host: '127.0.0.1', port }, () => socket.write(question));
+      const socket = tcpConnect({ host: '127.0.0.1', port }, () => socket.write(versionRequest));
       socket.on('data', (data: Buffer) => (text += data.toString('latin1')));
       socket.on('error', () => undefined);
       socket.on('close', () => resolve(text));
     });
-    const next = await ask(served.url, trust(served.ca));
+    const next = await requestVersion(member.url, trustOptions(member.ca));
 
-    expect(got).not.toContain('HTTP');
-    expect(got.length).toBeLessThan(8);
+    expect(received).not.toContain('HTTP');
+    expect(received.length).toBeLessThan(8);
     expect(next).toBe('HTTP/1.1 200 OK');
-    expect(served.log.lines).toContainEqual({
+    expect(member.log.lines).toContainEqual({
       level: 'warn',
       message: 'rejected connection',
       fields: {
@@ -169,24 +176,27 @@ describe.runIf(opensslFound)('https on the client port', () => {
   });
 
   it('works alongside http, and an unfinished handshake does not delay shutdown', async () => {
-    const served = await serve(['-listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0']);
-    const port = Number(new URL(served.url).port);
+    const member = await startTlsMember([
+      '-listen-client-urls',
+      'https://127.0.0.1:0,http://127.0.0.1:0',
+    ]);
+    const port = Number(new URL(member.url).port);
     const idle = tcpConnect({ host: '127.0.0.1', port });
     await new Promise((resolve) => idle.once('connect', resolve));
     const closed = new Promise((resolve) => idle.once('close', resolve));
     idle.on('error', () => undefined);
-    const before = systemClock.now();
+    const startedAt = systemClock.now();
 
-    await served[Symbol.asyncDispose]();
+    await member[Symbol.asyncDispose]();
     await closed;
 
-    expect(systemClock.now() - before).toBeLessThan(8_000);
+    expect(systemClock.now() - startedAt).toBeLessThan(8_000);
   });
 });
 
 describe.runIf(opensslFound)('-client-cert-auth', () => {
-  const shared = serveAll(['-client-cert-auth']);
-  const matrix: readonly (readonly [
+  const getMember = sharedTlsMember(['-client-cert-auth']);
+  const cases: readonly (readonly [
     string,
     string | RegExp,
     (ca: Authority, other: Authority) => Pair | undefined,
@@ -198,55 +208,70 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
       (ca) => ca.issue('c', { usage: 'clientAuth' }),
     ],
     ['from the CA, without names', 'HTTP/1.1 200 OK', (ca) => ca.issue('c', { san: '' })],
-    ['that is missing', nothing, () => undefined],
-    ['from another CA', nothing, (_ca, other) => other.issue('c')],
-    ['that has expired', nothing, (ca) => ca.issue('c', { days: -1 })],
-    ['for servers only', nothing, (ca) => ca.issue('c', { usage: 'serverAuth' })],
-    ['that is self-signed', nothing, (_ca, other) => other],
+    ['that is missing', rejectionPattern, () => undefined],
+    ['from another CA', rejectionPattern, (_ca, other) => other.issue('c')],
+    ['that has expired', rejectionPattern, (ca) => ca.issue('c', { days: -1 })],
+    ['for servers only', rejectionPattern, (ca) => ca.issue('c', { usage: 'serverAuth' })],
+    ['that is self-signed', rejectionPattern, (_ca, other) => other],
   ];
 
-  it.each(matrix)('responds to a certificate %s with %s', async (_what, wanted, make) => {
-    const served = shared();
-    const pair = make(served.ca, otherCa!);
-    const shown = pair === undefined ? {} : show(pair);
+  it.each(cases)('responds to a certificate %s with %s', async (_label, expected, issue) => {
+    const member = getMember();
+    const pair = issue(member.ca, otherCa!);
+    const certOptions = pair === undefined ? {} : clientCertOptions(pair);
 
-    const newest = await ask(served.url, { ...trust(served.ca), ...shown });
-    const older = await ask(served.url, { ...trust(served.ca), ...shown, maxVersion: 'TLSv1.2' });
+    const withTls13 = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      ...certOptions,
+    });
+    const withTls12 = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      ...certOptions,
+      maxVersion: 'TLSv1.2',
+    });
 
-    expect(newest).toMatch(wanted);
-    expect(older).toMatch(wanted);
+    expect(withTls13).toMatch(expected);
+    expect(withTls12).toMatch(expected);
   });
 
   it("uses the certificate's common name as the user name", async () => {
-    await using served = await serve(['-client-cert-auth']);
-    const as = (name: string) => ({ ...trust(served.ca), ...show(served.ca.issue(name)) });
-    const send = (method: string, path: string, by: ConnectionOptions, body = '') =>
+    await using member = await startTlsMember(['-client-cert-auth']);
+    const optionsAs = (name: string) => ({
+      ...trustOptions(member.ca),
+      ...clientCertOptions(member.ca.issue(name)),
+    });
+    const send = (method: string, path: string, tlsOptions: ConnectionOptions, body = '') =>
       new Promise<number | undefined>((resolve, reject) => {
-        const options = { ...by, method, agent: false, headers: { 'Content-Length': body.length } };
-        const sent = request(served.url + path, options, (answer) => {
-          answer.resume();
-          resolve(answer.statusCode);
+        const options = {
+          ...tlsOptions,
+          method,
+          agent: false,
+          headers: { 'Content-Length': body.length },
+        };
+        const outgoing = request(member.url + path, options, (response) => {
+          response.resume();
+          resolve(response.statusCode);
         });
-        sent.on('error', reject);
-        sent.end(body);
+        outgoing.on('error', reject);
+        outgoing.end(body);
       });
-    const [root, bob] = [as('root'), as('bob')];
-    const isDecided = (): true | undefined =>
-      served.log.lines.some(({ message }) => message.startsWith('set the initial cluster')) ||
+    const [root, bob] = [optionsAs('root'), optionsAs('bob')];
+    const hasClusterVersion = (): true | undefined =>
+      member.log.lines.some(({ message }) => message.startsWith('set the initial cluster')) ||
       undefined;
-    const what = 'the cluster version, which auth requires';
-    await poll(isDecided, { what, timeoutMs: 15_000, clock: systemClock });
-    const made = [
+    const description = 'the cluster version, which auth requires';
+    await poll(hasClusterVersion, { what: description, timeoutMs: 15_000, clock: systemClock });
+    const setupStatuses = [
       await send('PUT', '/v2/auth/users/root', root, '{"user":"root","password":"r"}'),
       await send('PUT', '/v2/auth/enable', root),
     ];
 
-    const seen = [
+    const readStatuses = [
       await send('GET', '/v2/auth/users', root),
       await send('GET', '/v2/auth/users', bob),
     ];
 
-    expect([made, seen]).toEqual([
+    expect([setupStatuses, readStatuses]).toEqual([
       [201, 200],
       [200, 401],
     ]);
@@ -255,84 +280,96 @@ describe.runIf(opensslFound)('-client-cert-auth', () => {
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
     'cannot be bypassed by resuming an earlier session (%s)',
     async (version) => {
-      const served = shared();
-      const trusting = { ...trust(served.ca), maxVersion: version };
-      const good = { ...trusting, ...show(served.ca.issue('good')) };
+      const member = getMember();
+      const trusting = { ...trustOptions(member.ca), maxVersion: version };
+      const withValidCert = { ...trusting, ...clientCertOptions(member.ca.issue('good')) };
       const sessions: Buffer[] = [];
-      const keep = (session: Buffer | undefined): void => {
+      const collectSession = (session: Buffer | undefined): void => {
         if (session !== undefined) sessions.push(session);
       };
-      const first = await ask(served.url, good, keep);
+      const first = await requestVersion(member.url, withValidCert, collectSession);
 
-      const answers: string[] = [];
+      const responses: string[] = [];
       for (const session of sessions) {
-        answers.push(await ask(served.url, { ...trusting, session }));
+        responses.push(await requestVersion(member.url, { ...trusting, session }));
       }
 
       expect(first).toBe('HTTP/1.1 200 OK');
       expect(sessions).not.toHaveLength(0);
-      expect(answers.filter((answer) => answer.startsWith('HTTP'))).toEqual([]);
+      expect(responses.filter((response) => response.startsWith('HTTP'))).toEqual([]);
     },
   );
 
   it('is implied by the deprecated -ca-file', async () => {
-    await using served = await serve(['-trusted-ca-file', '', '-ca-file', otherCa!.cert]);
+    await using member = await startTlsMember(['-trusted-ca-file', '', '-ca-file', otherCa!.cert]);
 
-    const without = await ask(served.url, trust(served.ca));
-    const withOne = await ask(served.url, { ...trust(served.ca), ...show(otherCa!.issue('good')) });
+    const withoutCert = await requestVersion(member.url, trustOptions(member.ca));
+    const withCert = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      ...clientCertOptions(otherCa!.issue('good')),
+    });
 
-    expect(without).toMatch(nothing);
-    expect(withOne).toBe('HTTP/1.1 200 OK');
+    expect(withoutCert).toMatch(rejectionPattern);
+    expect(withCert).toBe('HTTP/1.1 200 OK');
   });
 });
 
 describe.runIf(opensslFound)('changed certificate files', () => {
   it('are reloaded, and an invalid change is logged while the old certificate stays in use', async () => {
-    await using served = await serve();
-    const renewed = served.ca.issue('renewed');
+    await using member = await startTlsMember();
+    const renewed = member.ca.issue('renewed');
 
-    writeFileSync(served.files.cert, readFileSync(renewed.cert));
-    const halfway = await poll(() => served.log.lines.find(({ level }) => level === 'error'), {
+    writeFileSync(member.files.cert, readFileSync(renewed.cert));
+    const errorLine = await poll(() => member.log.lines.find(({ level }) => level === 'error'), {
       what: 'the error about the mismatched key',
       timeoutMs: 20_000,
       clock: systemClock,
     });
-    const during = await certificateOf(served.url);
-    writeFileSync(served.files.key, readFileSync(renewed.key));
+    const during = await fetchCertificate(member.url);
+    writeFileSync(member.files.key, readFileSync(renewed.key));
     const after = await poll(
       async () => {
-        const found = await certificateOf(served.url);
-        return found.subject.CN === 'renewed' ? found : undefined;
+        const certificate = await fetchCertificate(member.url);
+        return certificate.subject.CN === 'renewed' ? certificate : undefined;
       },
       { what: 'the renewed certificate', timeoutMs: 20_000, clock: systemClock },
     );
 
-    expect(halfway.message).toBe(
+    expect(errorLine.message).toBe(
       'the changed certificate files cannot be used; keeping the previous certificates',
     );
-    expect(halfway.fields['error']).toContain('key values mismatch');
+    expect(errorLine.fields['error']).toContain('key values mismatch');
     expect(during.subject.CN).toBe('server');
     expect(after.subject.CN).toBe('renewed');
   });
 
   it('revoke the trust in a CA that was removed', async () => {
-    await using served = await serve(['-client-cert-auth']);
-    const next = otherCa!;
-    const [old, fresh] = [served.ca.issue('old'), next.issue('fresh')];
-    const before = await ask(served.url, { ...trust(served.ca), ...show(old) });
+    await using member = await startTlsMember(['-client-cert-auth']);
+    const newCa = otherCa!;
+    const [oldPair, newPair] = [member.ca.issue('old'), newCa.issue('fresh')];
+    const before = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      ...clientCertOptions(oldPair),
+    });
 
-    writeFileSync(served.files.ca, readFileSync(next.cert));
-    const taken = await poll(
+    writeFileSync(member.files.ca, readFileSync(newCa.cert));
+    const accepted = await poll(
       async () => {
-        const answer = await ask(served.url, { ...trust(served.ca), ...show(fresh) });
-        return answer.startsWith('HTTP') ? answer : undefined;
+        const response = await requestVersion(member.url, {
+          ...trustOptions(member.ca),
+          ...clientCertOptions(newPair),
+        });
+        return response.startsWith('HTTP') ? response : undefined;
       },
       { what: 'trust in the new CA', timeoutMs: 20_000, clock: systemClock },
     );
-    const refused = await ask(served.url, { ...trust(served.ca), ...show(old) });
+    const rejected = await requestVersion(member.url, {
+      ...trustOptions(member.ca),
+      ...clientCertOptions(oldPair),
+    });
 
     expect(before).toBe('HTTP/1.1 200 OK');
-    expect(taken).toBe('HTTP/1.1 200 OK');
-    expect(refused).toMatch(nothing);
+    expect(accepted).toBe('HTTP/1.1 200 OK');
+    expect(rejected).toMatch(rejectionPattern);
   });
 });

@@ -14,7 +14,7 @@ import type { RunningMember } from '../../src/server.js';
 import { start, startOptions, temporaryDirectory } from '../support/member.js';
 import { cleanEnvironment, etcdctlFound } from '../support/programs.js';
 
-type World = AsyncDisposable & {
+type Fixture = AsyncDisposable & {
   readonly folder: string;
   readonly ca: Authority;
   readonly pair: Pair;
@@ -24,12 +24,12 @@ type World = AsyncDisposable & {
   readonly undo: (() => Promise<void>)[];
 };
 
-async function world(): Promise<World> {
+async function createFixture(): Promise<Fixture> {
   const directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const pair = ca.issue('node');
-  const undo: (() => Promise<void>)[] = [];
-  const side = (prefix: string): string[] => [
+  const cleanups: (() => Promise<void>)[] = [];
+  const tlsFlags = (prefix: string): string[] => [
     `-${prefix}cert-file`,
     pair.cert,
     `-${prefix}key-file`,
@@ -42,18 +42,18 @@ async function world(): Promise<World> {
     folder: directory.path,
     ca,
     pair,
-    tls: [...side(''), ...side('peer-')],
-    undo,
+    tls: [...tlsFlags(''), ...tlsFlags('peer-')],
+    undo: cleanups,
     async [Symbol.asyncDispose]() {
-      for (const one of undo.reverse()) await one();
+      for (const cleanup of cleanups.reverse()) await cleanup();
       await directory[Symbol.asyncDispose]();
     },
   };
 }
 
-type Plan = { readonly name: string; readonly peerUrl: string; readonly clientUrl: string };
+type MemberPlan = { readonly name: string; readonly peerUrl: string; readonly clientUrl: string };
 
-async function plan(names: readonly string[]): Promise<Plan[]> {
+async function planMembers(names: readonly string[]): Promise<MemberPlan[]> {
   const ports = await freePorts(2 * names.length);
   return names.map((name, i) => ({
     name,
@@ -62,17 +62,17 @@ async function plan(names: readonly string[]): Promise<Plan[]> {
   }));
 }
 
-async function startIn(
-  { folder, tls, undo }: World,
-  { name, peerUrl, clientUrl }: Plan,
-  members: readonly Plan[],
-  more: readonly string[] = [],
+async function startMember(
+  { folder: dir, tls, undo: cleanups }: Fixture,
+  { name, peerUrl, clientUrl }: MemberPlan,
+  members: readonly MemberPlan[],
+  extraArgs: readonly string[] = [],
 ): Promise<RunningMember> {
-  const words = [
+  const args = [
     '-name',
     name,
     '-data-dir',
-    join(folder, name),
+    join(dir, name),
     ...tls,
     '-listen-client-urls',
     clientUrl,
@@ -83,29 +83,29 @@ async function startIn(
     '-initial-advertise-peer-urls',
     peerUrl,
     '-initial-cluster',
-    members.map((one) => `${one.name}=${one.peerUrl}`).join(','),
+    members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
     '-snapshot-count',
     '20',
-    ...more,
+    ...extraArgs,
   ];
-  const started = await start(words);
-  undo.push(() => started.stop({ graceMs: 0 }));
+  const started = await start(args);
+  cleanups.push(() => started.stop({ graceMs: 0 }));
   return started;
 }
 
-function pem({ ca, pair }: World): { ca: string[]; cert: string; key: string } {
+function readPems({ ca, pair }: Fixture): { ca: string[]; cert: string; key: string } {
   const read = (file: string): string => readFileSync(file, 'utf8');
   return { ca: [read(ca.cert)], cert: read(pair.cert), key: read(pair.key) };
 }
 
-function client(of: World, endpoints: readonly string[]): EtcdClient {
-  const made = new EtcdClient({ endpoints, ...pem(of), timeoutMs: 20_000 });
-  of.undo.push(() => made[Symbol.asyncDispose]());
-  return made;
+function createClient(fixture: Fixture, endpoints: readonly string[]): EtcdClient {
+  const etcdClient = new EtcdClient({ endpoints, ...readPems(fixture), timeoutMs: 20_000 });
+  fixture.undo.push(() => etcdClient[Symbol.asyncDispose]());
+  return etcdClient;
 }
 
 /** Waits until every member has published its client URLs, and returns them. */
-function published(etcd: EtcdClient): Promise<string[]> {
+function waitForClientUrls(etcd: EtcdClient): Promise<string[]> {
   return poll(
     async () => {
       const members = await etcd.members.list();
@@ -117,9 +117,9 @@ function published(etcd: EtcdClient): Promise<string[]> {
 }
 
 /** Runs a program, and returns its exit code and output. */
-async function run(file: string, words: readonly string[]): Promise<[number, string]> {
+async function run(file: string, args: readonly string[]): Promise<[number, string]> {
   const env = cleanEnvironment({ ETCDCTL_API: '2' });
-  const child = spawn(file, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(file, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   let text = '';
   child.stdout.on('data', (data: Buffer) => (text += data.toString('utf8')));
   child.stderr.on('data', (data: Buffer) => (text += data.toString('utf8')));
@@ -129,16 +129,16 @@ async function run(file: string, words: readonly string[]): Promise<[number, str
 
 describe.runIf(opensslFound)('an https-only cluster', () => {
   it('elects a leader, accepts writes, and adds a member through a snapshot', async () => {
-    await using of = await world();
-    const [a, b, c] = (await plan(['a', 'b', 'c'])) as [Plan, Plan, Plan];
-    await Promise.all([startIn(of, a, [a, b]), startIn(of, b, [a, b])]);
-    const etcd = client(of, [a.clientUrl, b.clientUrl]);
+    await using fixture = await createFixture();
+    const [a, b, c] = (await planMembers(['a', 'b', 'c'])) as [MemberPlan, MemberPlan, MemberPlan];
+    await Promise.all([startMember(fixture, a, [a, b]), startMember(fixture, b, [a, b])]);
+    const etcd = createClient(fixture, [a.clientUrl, b.clientUrl]);
     for (let i = 0; i < 60; i += 1) await etcd.keys.set('/k', String(i));
 
     await etcd.members.add([c.peerUrl]);
-    await startIn(of, c, [a, b, c], ['-initial-cluster-state', 'existing']);
-    const read = await client(of, [c.clientUrl]).keys.get('/k', { quorum: true });
-    const urls = await published(etcd);
+    await startMember(fixture, c, [a, b, c], ['-initial-cluster-state', 'existing']);
+    const read = await createClient(fixture, [c.clientUrl]).keys.get('/k', { quorum: true });
+    const urls = await waitForClientUrls(etcd);
     const members = await etcd.members.list();
 
     expect(read.node.value).toBe('59');
@@ -149,80 +149,106 @@ describe.runIf(opensslFound)('an https-only cluster', () => {
   });
 
   it('lists its members on the peer port only for clients with a certificate', async () => {
-    await using of = await world();
-    const [a] = (await plan(['a'])) as [Plan];
-    const member = await startIn(of, a, [a]);
-    const { ca, cert, key } = pem(of);
-    const asked = { timeoutMs: 5_000, dialMap: (host: string): string => host };
-    const withPair = createSecureContext({ ca, cert, key });
-    const without = createSecureContext({ ca });
+    await using fixture = await createFixture();
+    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    const member = await startMember(fixture, a, [a]);
+    const { ca, cert, key } = readPems(fixture);
+    const fetchOptions = { timeoutMs: 5_000, dialMap: (host: string): string => host };
+    const withCert = createSecureContext({ ca, cert, key });
+    const withoutCert = createSecureContext({ ca });
 
-    const told = await fetchCluster([a.peerUrl], { ...asked, secureContext: () => withPair });
-    const refused = await fetchCluster([a.peerUrl], { ...asked, secureContext: () => without });
+    const accepted = await fetchCluster([a.peerUrl], {
+      ...fetchOptions,
+      secureContext: () => withCert,
+    });
+    const rejected = await fetchCluster([a.peerUrl], {
+      ...fetchOptions,
+      secureContext: () => withoutCert,
+    });
 
-    expect(told?.clusterId).toBe(member.clusterId);
-    expect(refused).toBeUndefined();
+    expect(accepted?.clusterId).toBe(member.clusterId);
+    expect(rejected).toBeUndefined();
   });
 
   it('is served by a proxy that presents the peer certificate', async () => {
-    await using of = await world();
-    const [a] = (await plan(['a'])) as [Plan];
-    await startIn(of, a, [a]);
-    await published(client(of, [a.clientUrl]));
-    const words = [
+    await using fixture = await createFixture();
+    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    await startMember(fixture, a, [a]);
+    await waitForClientUrls(createClient(fixture, [a.clientUrl]));
+    const args = [
       '-proxy',
       'on',
       '-data-dir',
-      join(of.folder, 'proxy'),
-      ...of.tls,
+      join(fixture.folder, 'proxy'),
+      ...fixture.tls,
       '-listen-client-urls',
       'https://127.0.0.1:0',
       '-initial-cluster',
       `a=${a.peerUrl}`,
     ];
-    const proxy = await runProxy(startOptions(words, new RecordingLog()), [a.peerUrl]);
-    of.undo.push(() => proxy.close());
-    const through = client(of, proxy.urls);
-    const stranger = new Connections({ ca: pem(of).ca });
-    of.undo.push(() => {
-      stranger.close();
+    const proxy = await runProxy(startOptions(args, new RecordingLog()), [a.peerUrl]);
+    fixture.undo.push(() => proxy.close());
+    const proxyClient = createClient(fixture, proxy.urls);
+    const anonymousClient = new Connections({ ca: readPems(fixture).ca });
+    fixture.undo.push(() => {
+      anonymousClient.close();
       return Promise.resolve();
     });
 
-    await through.keys.set('/p', 'through');
-    const read = await client(of, [a.clientUrl]).keys.get('/p');
+    await proxyClient.keys.set('/p', 'through');
+    const read = await createClient(fixture, [a.clientUrl]).keys.get('/p');
     const request = { method: 'GET', path: '/v2/keys', timeoutMs: 5_000 } as const;
-    const refused = await stranger.exchange(proxy.urls[0]!, request);
+    const rejected = await anonymousClient.exchange(proxy.urls[0]!, request);
 
     expect(read.node.value).toBe('through');
     expect(proxy.urls[0]).toMatch(/^https:/);
-    expect(refused.ok).toBe(false);
+    expect(rejected.ok).toBe(false);
   });
 
   it('serves curl with a certificate, and rejects it without one', async () => {
-    await using of = await world();
-    const [a] = (await plan(['a'])) as [Plan];
-    await startIn(of, a, [a]);
-    await published(client(of, [a.clientUrl]));
-    const curl = ['-s', '--cacert', of.ca.cert, '--max-time', '20', `${a.clientUrl}/version`];
+    await using fixture = await createFixture();
+    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    await startMember(fixture, a, [a]);
+    await waitForClientUrls(createClient(fixture, [a.clientUrl]));
+    const curlArgs = [
+      '-s',
+      '--cacert',
+      fixture.ca.cert,
+      '--max-time',
+      '20',
+      `${a.clientUrl}/version`,
+    ];
 
-    const shown = await run('curl', [...curl, '--cert', of.pair.cert, '--key', of.pair.key]);
-    const bare = await run('curl', curl);
+    const withCert = await run('curl', [
+      ...curlArgs,
+      '--cert',
+      fixture.pair.cert,
+      '--key',
+      fixture.pair.key,
+    ]);
+    const withoutCert = await run('curl', curlArgs);
 
-    expect(shown).toEqual([0, '{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}']);
-    expect(bare).toEqual([56, '']);
+    expect(withCert).toEqual([0, '{"etcdserver":"2.3.8","etcdcluster":"2.3.0"}']);
+    expect(withoutCert).toEqual([56, '']);
   });
 
   it.runIf(etcdctlFound)('works with the real etcdctl', async () => {
-    await using of = await world();
-    const [a] = (await plan(['a'])) as [Plan];
-    await startIn(of, a, [a]);
-    await published(client(of, [a.clientUrl]));
-    const files = ['--cert-file', of.pair.cert, '--key-file', of.pair.key, '--ca-file', of.ca.cert];
-    const words = ['--endpoints', a.clientUrl, ...files];
+    await using fixture = await createFixture();
+    const [a] = (await planMembers(['a'])) as [MemberPlan];
+    await startMember(fixture, a, [a]);
+    await waitForClientUrls(createClient(fixture, [a.clientUrl]));
+    const tlsArgs = [
+      '--cert-file',
+      fixture.pair.cert,
+      '--key-file',
+      fixture.pair.key,
+      '--ca-file',
+      fixture.ca.cert,
+    ];
+    const args = ['--endpoints', a.clientUrl, ...tlsArgs];
 
-    const written = await run('etcdctl', [...words, 'set', '/x', '1']);
-    const [code, health] = await run('etcdctl', [...words, 'cluster-health']);
+    const written = await run('etcdctl', [...args, 'set', '/x', '1']);
+    const [code, health] = await run('etcdctl', [...args, 'cluster-health']);
 
     expect(written).toEqual([0, '1\n']);
     expect([code, health]).toEqual([0, expect.stringContaining('cluster is healthy')]);

@@ -16,15 +16,15 @@ it.runIf(opensslFound)(
     await using directory = await temporaryDirectory();
     const ca = makeAuthority(directory.path);
     const { cert, key } = ca.issue('node');
-    const tls = ['--cert-file', cert, '--key-file', key, '--trusted-ca-file', ca.cert];
-    const listen = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
-    const words = ['--enable-v3', '--client-cert-auth', ...listen, ...tls];
-    await using member = await startSingleMember(words);
-    const url = member.clientUrls.find((one) => one.startsWith('https:'))!;
+    const tlsArgs = ['--cert-file', cert, '--key-file', key, '--trusted-ca-file', ca.cert];
+    const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
+    const args = ['--enable-v3', '--client-cert-auth', ...listenArgs, ...tlsArgs];
+    await using member = await startSingleMember(args);
+    const url = member.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
     const connectAs = (name: string): ClientHttp2Session => {
       const pair = ca.issue(name);
-      const shown = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
-      return connect(url, { ca: readFileSync(ca.cert), ...shown });
+      const clientCert = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
+      return connect(url, { ca: readFileSync(ca.cert), ...clientCert });
     };
     const rootSession = connectAs('root');
     using root = new V3Client(rootSession);
@@ -36,13 +36,13 @@ it.runIf(opensslFound)(
     await root.call('authEnable', {});
 
     const put = await root.call('put', { key: 'a' });
-    const refused = await ann.call('put', { key: 'a' }).catch((failure: unknown) => failure);
+    const rejected = await ann.call('put', { key: 'a' }).catch((failure: unknown) => failure);
     const stream = rootSession.request({ ':method': 'POST', ':path': '/v3/kv/range' });
     stream.end('{"key":"YQ=="}');
     const json = (await buffer(stream)).toString();
 
     expect(put.header?.revision).toBe(2);
-    expect(refused).toEqual(new CallFailure(7, 'etcdserver: permission denied'));
+    expect(rejected).toEqual(new CallFailure(7, 'etcdserver: permission denied'));
     expect(json).toContain('etcdserver: user name is empty');
   },
 );
@@ -51,16 +51,16 @@ it.runIf(opensslFound)('ends a JSON watch when the client closes its stream', as
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');
-  const tls = ['--cert-file', cert, '--key-file', key];
-  const listen = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
-  await using member = await startSingleMember(['--enable-v3', ...listen, ...tls]);
+  const tlsArgs = ['--cert-file', cert, '--key-file', key];
+  const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
+  await using member = await startSingleMember(['--enable-v3', ...listenArgs, ...tlsArgs]);
   const session = connect(
-    member.clientUrls.find((one) => one.startsWith('https:'))!,
+    member.clientUrls.find((candidate) => candidate.startsWith('https:'))!,
     {
       ca: readFileSync(ca.cert),
     },
   );
-  const watchers = async (): Promise<string | undefined> => {
+  const countWatchers = async (): Promise<string | undefined> => {
     const { body } = await get(member.url, '/metrics');
     return /^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(body)?.[1];
   };
@@ -68,11 +68,11 @@ it.runIf(opensslFound)('ends a JSON watch when the client closes its stream', as
   const watch = session.request({ ':method': 'POST', ':path': '/v3/watch' });
   watch.end('{"create_request":{"key":"YQ=="}}');
   await once(watch, 'data');
-  const during = await watchers();
+  const during = await countWatchers();
   watch.close();
 
   expect(during).toBe('1');
-  await expect.poll(watchers).toBe('0');
+  await expect.poll(countWatchers).toBe('0');
   session.destroy();
 });
 
@@ -80,22 +80,22 @@ it.runIf(opensslFound)('serves gRPC, JSON and the v2 API on one connection', asy
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');
-  const tls = ['--cert-file', cert, '--key-file', key];
-  const listen = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
-  await using member = await startSingleMember(['--enable-v3', ...listen, ...tls]);
-  const url = member.clientUrls.find((one) => one.startsWith('https:'))!;
+  const tlsArgs = ['--cert-file', cert, '--key-file', key];
+  const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
+  await using member = await startSingleMember(['--enable-v3', ...listenArgs, ...tlsArgs]);
+  const url = member.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
   const session = connect(url, { ca: readFileSync(ca.cert) });
   using client = new V3Client(session);
-  const ask = async (method: string, path: string, body = ''): Promise<string> => {
+  const request = async (method: string, path: string, body = ''): Promise<string> => {
     const stream = session.request({ ':method': method, ':path': path }, { endStream: false });
     stream.end(body);
     return (await buffer(stream)).toString();
   };
 
   const { header } = await client.call('put', { key: 'a', value: '1' });
-  const json = await ask('POST', '/v3/kv/range', '{"key":"YQ==","count_only":true}');
-  const v2 = await ask('GET', '/v2/keys/none');
-  const version = await ask('GET', '/version');
+  const json = await request('POST', '/v3/kv/range', '{"key":"YQ==","count_only":true}');
+  const v2 = await request('GET', '/v2/keys/none');
+  const version = await request('GET', '/version');
 
   expect(header?.revision).toBe(2);
   expect(json).toMatch(/"revision":"2".*"count":"1"\}$/);

@@ -15,20 +15,20 @@ import { start, temporaryDirectory } from '../support/member.js';
 it('generates a certificate for its hosts, reuses it, and renews it after it expires', async () => {
   await using directory = await temporaryDirectory();
   const urls = ['https://127.0.0.1:1', 'https://a.example:2', 'https://[fd00::1:2]:3'];
-  const make = (now: number): X509Certificate => {
+  const getCertificate = (now: number): X509Certificate => {
     const { certFile = '' } = ownCertificate({ folder: directory.path, urls, days: 1, now });
     return new X509Certificate(readFileSync(certFile));
   };
   const now = Date.parse('2030-01-01');
 
-  const first = make(now);
-  const kept = make(now + 3_600_000);
-  const renewed = make(now + 2 * 86_400_000);
+  const first = getCertificate(now);
+  const reused = getCertificate(now + 3_600_000);
+  const renewed = getCertificate(now + 2 * 86_400_000);
 
   expect(first.subjectAltName).toBe(
     'IP Address:127.0.0.1, DNS:a.example, IP Address:FD00:0:0:0:0:0:1:2',
   );
-  expect(kept.serialNumber).toBe(first.serialNumber);
+  expect(reused.serialNumber).toBe(first.serialNumber);
   expect(renewed.serialNumber).not.toBe(first.serialNumber);
 });
 
@@ -36,16 +36,16 @@ it('forms a cluster and serves clients that do not verify the certificate', asyn
   await using directory = await temporaryDirectory();
   const ports = await freePorts(2);
   const members = ports.map((port, i) => ({ name: `n${i}`, peer: `https://127.0.0.1:${port}` }));
-  const initial = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
-  const started = await Promise.all(
+  const initialCluster = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
+  const runningMembers = await Promise.all(
     members.map(({ name, peer }) => {
-      const words = [
+      const args = [
         '--name',
         name,
         '--data-dir',
         join(directory.path, name),
         '--initial-cluster',
-        initial,
+        initialCluster,
         '--listen-client-urls',
         'https://127.0.0.1:0',
         '--auto-tls',
@@ -59,20 +59,20 @@ it('forms a cluster and serves clients that do not verify the certificate', asyn
         '--initial-advertise-peer-urls',
         peer,
       ];
-      return start(words, new RecordingLog(), {}, etcd);
+      return start(args, new RecordingLog(), {}, etcd);
     }),
   );
 
   // /readyz needs a quorum, which takes both members.
-  const { hostname: host, port } = new URL(started[0]!.clientUrls[0]!);
+  const { hostname: host, port } = new URL(runningMembers[0]!.clientUrls[0]!);
   const socket = connect({ host, port: Number(port), rejectUnauthorized: false });
   await once(socket, 'secureConnect');
   const { standardName } = socket.getCipher();
-  const asked = request({ path: '/readyz', createConnection: () => socket }).end();
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage];
-  asked.destroy();
-  await Promise.all(started.map((member) => member.stop({ graceMs: 0 })));
+  const readyRequest = request({ path: '/readyz', createConnection: () => socket }).end();
+  const [response] = (await once(readyRequest, 'response')) as [IncomingMessage];
+  readyRequest.destroy();
+  await Promise.all(runningMembers.map((member) => member.stop({ graceMs: 0 })));
 
-  expect(answer.statusCode).toBe(200);
+  expect(response.statusCode).toBe(200);
   expect(standardName).toBe('TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256');
 });

@@ -10,9 +10,9 @@ import { describeTransport } from '../peer/transport.contract.js';
 
 const directory = await temporaryDirectory();
 afterAll(() => directory[Symbol.asyncDispose]());
-const folder = directory.path;
-const ca = opensslFound ? makeAuthority(folder) : undefined;
-const otherCa = opensslFound ? makeAuthority(folder, 'other') : undefined;
+const dir = directory.path;
+const ca = opensslFound ? makeAuthority(dir) : undefined;
+const otherCa = opensslFound ? makeAuthority(dir, 'other') : undefined;
 
 type Options = {
   readonly clientCertAuth?: boolean;
@@ -20,29 +20,29 @@ type Options = {
   readonly log?: RecordingLog;
 };
 
-let opened: TlsFiles[] = [];
+let openFiles: TlsFiles[] = [];
 afterAll(() => {
-  for (const one of opened) one.close();
-  opened = [];
+  for (const tlsFiles of openFiles) tlsFiles.close();
+  openFiles = [];
 });
 
-function files(pair: Pair | undefined, options: Options = {}): TlsFiles {
+function createTlsFiles(pair: Pair | undefined, options: Options = {}): TlsFiles {
   const { clientCertAuth = true, trust = ca!, log = new RecordingLog() } = options;
-  const one = new TlsFiles({
+  const tlsFiles = new TlsFiles({
     names: { certFile: pair?.cert, keyFile: pair?.key, caFiles: [trust.cert], clientCertAuth },
     roots: () => [],
     clock: systemClock,
     logger: log,
   });
-  opened.push(one);
-  return one;
+  openFiles.push(tlsFiles);
+  return tlsFiles;
 }
 
 /** Waits for a log line, and returns its `reason` or `error` field. */
-function said(log: RecordingLog, message: string): Promise<string> {
+function waitForLogReason(log: RecordingLog, message: string): Promise<string> {
   return poll(
     () => {
-      const line = log.lines.find((one) => one.message === message);
+      const line = log.lines.find((candidate) => candidate.message === message);
       return line === undefined ? undefined : String(line.fields['reason'] ?? line.fields['error']);
     },
     { what: `the line "${message}"`, timeoutMs: 20_000, clock: systemClock },
@@ -51,14 +51,16 @@ function said(log: RecordingLog, message: string): Promise<string> {
 
 if (ca !== undefined) {
   describeTransport('TLS sockets', async (ids) => {
-    const peers = await Promise.all(ids.map((id) => startPeer(id, { tls: files(ca.issue(id)) })));
+    const peers = await Promise.all(
+      ids.map((id) => startPeer(id, { tls: createTlsFiles(ca.issue(id)) })),
+    );
     introduce(peers);
     return peers;
   });
 }
 
 /** Invalid certificates, with the error that is expected when a listener or a dialer presents one. */
-const bad: readonly {
+const invalidCertificates: readonly {
   readonly what: string;
   readonly make: () => Pair | undefined;
   /** Undefined if the certificate is not tested in this role. */
@@ -112,14 +114,14 @@ const bad: readonly {
 ];
 
 describe.runIf(opensslFound)('peer certificate checks', () => {
-  it.each(bad.filter(({ asListener }) => asListener !== undefined))(
+  it.each(invalidCertificates.filter(({ asListener }) => asListener !== undefined))(
     'fail to dial a peer whose certificate $label, and log why',
-    async ({ make, asListener }) => {
-      const a = await startPeer('a', { tls: files(ca!.issue('a')) });
-      const b = await startPeer('b', { tls: files(make(), { clientCertAuth: false }) });
+    async ({ make: issue, asListener }) => {
+      const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
+      const b = await startPeer('b', { tls: createTlsFiles(issue(), { clientCertAuth: false }) });
 
       a.transport.setPeers([{ id: 'b', peerUrls: [b.url] }]);
-      const reason = await said(a.log, 'cannot connect to a peer');
+      const reason = await waitForLogReason(a.log, 'cannot connect to a peer');
 
       expect(reason).toMatch(asListener!);
       expect(a.events.lines).toEqual([]);
@@ -127,41 +129,44 @@ describe.runIf(opensslFound)('peer certificate checks', () => {
     },
   );
 
-  it.each(bad)('reject a dialing peer whose certificate $label', async ({ make, asDialler }) => {
-    const tlsLog = new RecordingLog();
-    const a = await startPeer('a', { tls: files(ca!.issue('a'), { log: tlsLog }) });
-    const shown = files(make());
-    const dialling = { secureContext: () => shown.dialContext() };
-    const b = await startPeer('b', { dialling });
-    // Nothing listens on the URL that a has for b, so b must be the dialer.
-    a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
+  it.each(invalidCertificates)(
+    'reject a dialing peer whose certificate $label',
+    async ({ make: issue, asDialler: asDialer }) => {
+      const tlsLog = new RecordingLog();
+      const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a'), { log: tlsLog }) });
+      const dialerTls = createTlsFiles(issue());
+      const dialling = { secureContext: () => dialerTls.dialContext() };
+      const b = await startPeer('b', { dialling });
+      // Nothing listens on the URL that a has for b, so b must be the dialer.
+      a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
-    b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
-    const reason = await Promise.race([
-      said(tlsLog, 'rejected connection'),
-      said(a.log, 'refused a peer'),
-    ]);
+      b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
+      const reason = await Promise.race([
+        waitForLogReason(tlsLog, 'rejected connection'),
+        waitForLogReason(a.log, 'refused a peer'),
+      ]);
 
-    expect(reason).toMatch(asDialler!);
-    expect(a.events.lines).toEqual([]);
-    expect(b.events.lines).toEqual([]);
-  });
+      expect(reason).toMatch(asDialer!);
+      expect(a.events.lines).toEqual([]);
+      expect(b.events.lines).toEqual([]);
+    },
+  );
 
   it('reject a client-only certificate from an unknown member ID too', async () => {
-    const a = await startPeer('a', { tls: files(ca!.issue('a')) });
-    const shown = files(ca!.issue('client', { usage: 'clientAuth' }));
-    const b = await startPeer('b', { dialling: { secureContext: () => shown.dialContext() } });
+    const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
+    const dialerTls = createTlsFiles(ca!.issue('client', { usage: 'clientAuth' }));
+    const b = await startPeer('b', { dialling: { secureContext: () => dialerTls.dialContext() } });
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);
-    const reason = await said(a.log, 'refused a peer');
+    const reason = await waitForLogReason(a.log, 'refused a peer');
 
     expect(reason).toMatch(/is for clients only/);
     expect(a.events.lines).toEqual([]);
   });
 
   it('accept a dialing peer with a valid certificate', async () => {
-    const a = await startPeer('a', { tls: files(ca!.issue('a')) });
-    const b = await startPeer('b', { tls: files(ca!.issue('b')) });
+    const a = await startPeer('a', { tls: createTlsFiles(ca!.issue('a')) });
+    const b = await startPeer('b', { tls: createTlsFiles(ca!.issue('b')) });
     a.transport.setPeers([{ id: 'b', peerUrls: ['https://127.0.0.1:1'] }]);
 
     b.transport.setPeers([{ id: 'a', peerUrls: [a.url] }]);

@@ -31,7 +31,7 @@ export const dataFolder: readonly Mutant[] = [
     does: 'relies on a snapshot that was never synced',
     seenIn: 'etcd #18055 and similar',
     file: 'kv-raft/src/disk/snapshots.ts',
-    from: 'await file.sync().catch(spaceError);',
+    from: 'await file.sync().catch(rethrowAsNoSpace);',
     to: '',
     violates: /starts|survives|keeps what is committed/,
   },
@@ -40,7 +40,7 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S8',
     does: 'starts from a snapshot that the log has no marker for',
     file: 'kv-raft/src/disk/data-dir.ts',
-    from: '.filter((name) => marked.has(name))',
+    from: '.filter((name) => markedNames.has(name))',
     to: ".filter((name) => name.endsWith('.snap'))",
     judge: 'tests',
     tests: recovery,
@@ -51,14 +51,8 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S8',
     does: "deletes old snapshots before the new snapshot's marker is durable",
     file: 'kv-raft/src/disk/file-storage.ts',
-    from:
-      'await this.#options.wal.mark({ index: meta.index, term: meta.term });\n' +
-      '    this.#marked.add(snapshotName(meta));\n' +
-      '    await this.#purge();',
-    to:
-      'this.#marked.add(snapshotName(meta));\n' +
-      '    await this.#purge();\n' +
-      '    await this.#options.wal.mark({ index: meta.index, term: meta.term });',
+    from: 'await this.#options.wal.mark({ index: meta.index, term: meta.term });\n    this.#committedSnapshots.add(snapshotName(meta));\n    await this.#purge();',
+    to: 'this.#committedSnapshots.add(snapshotName(meta));\n    await this.#purge();\n    await this.#options.wal.mark({ index: meta.index, term: meta.term });',
     judge: 'tests',
     tests: recovery,
     violates: /only when the marker of the one that replaces them/,
@@ -68,8 +62,8 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S8',
     does: "loses a snapshot's marker when it deletes an old segment",
     file: 'kv-raft/src/disk/wal.ts',
-    from: '...this.#knownMarkers.map((one) =>',
-    to: '...[].map((one) =>',
+    from: '...this.#recentMarkers.map(\n        (marker) =>',
+    to: '...[].map((marker) =>',
     judge: 'tests',
     tests: 'kv-raft/test/disk/log-segments.test.ts',
     violates: /repeats vote and snapshots/,
@@ -80,10 +74,8 @@ export const dataFolder: readonly Mutant[] = [
     does: 'does not sync the directory after renaming a snapshot',
     seenIn: 'most systems in ALICE',
     file: 'kv-raft/src/disk/snapshots.ts',
-    from:
-      'await fs.rename(temporary, join(folder, name)).catch(spaceError);\n' +
-      '      await fs.syncDirectory(folder);',
-    to: 'await fs.rename(temporary, join(folder, name)).catch(spaceError);',
+    from: 'await fs.rename(tempPath, join(dir, name)).catch(rethrowAsNoSpace);\n      await fs.syncDirectory(dir);',
+    to: 'await fs.rename(tempPath, join(dir, name)).catch(rethrowAsNoSpace);',
     violates: /starts|survives/,
   },
   {
@@ -92,8 +84,8 @@ export const dataFolder: readonly Mutant[] = [
     does: 'does not sync the directory after renaming a segment',
     seenIn: 'LevelDB (ALICE)',
     file: 'kv-raft/src/disk/wal.ts',
-    from: 'await fs.syncDirectory(folder);\n    const old = this.#file;',
-    to: 'const old = this.#file;',
+    from: 'await fs.syncDirectory(dir);\n    const previousFile = this.#file;',
+    to: 'const previousFile = this.#file;',
     violates: /starts|survives/,
   },
   {
@@ -101,12 +93,8 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S9',
     does: 'renames a new data directory into place before its files are synced',
     file: 'kv-raft/src/disk/data-dir.ts',
-    from:
-      'await file.sync();\n  await file.close();\n' +
-      '  await fs.rename(temporary, join(walFolder, segmentName(0, firstIndex)));',
-    to:
-      'await file.close();\n' +
-      '  await fs.rename(temporary, join(walFolder, segmentName(0, firstIndex)));',
+    from: 'await file.sync();\n  await file.close();\n  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));',
+    to: 'await file.close();\n  await fs.rename(tempPath, join(walDir, segmentName(0, firstIndex)));',
     judge: 'tests',
     tests: crashPoints,
     violates: /acknowledged is there/,
@@ -117,7 +105,7 @@ export const dataFolder: readonly Mutant[] = [
     does: "writes state into a snapshot that is newer than the snapshot's index",
     file: 'kv-raft/src/member/snapshotter.ts',
     from: 'const source = applier.beginSnapshot();',
-    to: 'let source = { next: () => undefined, cancel: () => undefined };',
+    to: 'let source = { nextChunk: () => undefined, cancel: () => undefined };',
     also: [
       {
         file: 'kv-raft/src/member/snapshotter.ts',
@@ -134,7 +122,7 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S15',
     does: 'takes the data directory lock from a running process',
     file: 'kv-raft/src/disk/dir-lock.ts',
-    from: 'if (holder !== undefined && isAlive(holder)) throw locked(folder, holder);',
+    from: 'if (holder !== undefined && isAlive(holder)) throw lockedError(dir, holder);',
     to: '',
     judge: 'tests',
     tests: 'kv-raft/test/disk/dir-lock.test.ts',
@@ -189,7 +177,7 @@ export const dataFolder: readonly Mutant[] = [
     rule: 'S17',
     does: 'gives every backup the same identity',
     file: 'kv-raft/src/backup/backup.ts',
-    from: 'clusterId: newId(prng), memberId: newId(prng)',
+    from: 'clusterId: generateId(prng), memberId: generateId(prng)',
     to: "clusterId: 'c1', memberId: 'a1'",
     judge: 'tests',
     tests: 'kv-raft/test/backup/backup.test.ts',

@@ -61,8 +61,8 @@ export const reads: readonly Mutant[] = [
     rule: 'R20',
     does: 'serves a confirmed read before it has applied up to the read index',
     file: 'kv-raft/src/member/read-barrier.ts',
-    from: 'if (index > applied) return true;',
-    to: 'if (index > applied + 1) return true;',
+    from: 'if (index > appliedIndex) return true;',
+    to: 'if (index > appliedIndex + 1) return true;',
     violates: /linearizable/,
   },
   {
@@ -71,9 +71,7 @@ export const reads: readonly Mutant[] = [
     does: 'adds a read to a confirmation round that started before the read arrived',
     file: 'kv-raft/src/member/read-barrier.ts',
     from: 'this.#waiting.push({ resolve, startedAt: this.#options.clock.now() });',
-    to:
-      'const open = [...this.#asked.values()].at(-1)?.reads ?? this.#waiting;\n' +
-      '      open.push({ resolve, startedAt: this.#options.clock.now() });',
+    to: 'const open = [...this.#inFlight.values()].at(-1)?.reads ?? this.#waiting;\n      open.push({ resolve, startedAt: this.#options.clock.now() });',
     violates: /linearizable/,
   },
   {

@@ -169,7 +169,7 @@ export const replication: readonly Mutant[] = [
     rule: 'R24',
     does: 'applies queued entries that a newly installed snapshot already covers',
     file: 'kv-raft/src/member/raft-host.ts',
-    from: 'of committed.filter(({ index }) => index > known)) {',
+    from: 'of committed.filter(({ index }) => index > appliedIndex)) {',
     to: 'of committed) {',
     judge: 'tests',
     tests: 'kv-raft/test/member/etcd-server.test.ts',

@@ -112,7 +112,7 @@ export const requests: readonly Mutant[] = [
     does: 'expires keys by its local clock',
     file: 'kv-raft/src/member/housekeeping.ts',
     from: "if (role === 'leader') this.#expireKeys();",
-    to: 'this.#options.applier.store.expire(this.#member.clock.wallTime());',
+    to: 'this.#options.applier.store.expire(this.#serverOptions.clock.wallTime());',
     violates: /state machine safety|equal at equal index/,
   },
   {

@@ -71,13 +71,13 @@ export class App implements Answerer {
    * True if v2 is served and no CORS or request head limit is configured, so that the headers
    * cannot affect the response.
    */
-  readonly #isPlain: boolean;
-  readonly #open = new Set<ServerResponse>();
+  readonly #allowsFastPath: boolean;
+  readonly #openResponses = new Set<ServerResponse>();
   #profiling: Promise<Profiling> | undefined;
   /** The number of fast-path requests that await a response. */
-  #waiting = 0;
+  #pendingFastPathCount = 0;
   #isDraining = false;
-  #turnedAway = 0;
+  #drainRejectionCount = 0;
 
   constructor(options: AppOptions) {
     const { backend, clock, defer, logger, limits = noLimits, commandLine, v3 } = options;
@@ -88,14 +88,27 @@ export class App implements Answerer {
     const hasher = options.hasher ?? new BcryptHasher();
     const passwords = new Passwords(hasher, () => backend.auth.revision);
     const gate = new Gate(backend.auth, passwords);
-    const doubts = new Doubts({ strict: options.strictRequests === true, clock, logger });
+    const suspiciousRequests = new Doubts({
+      strict: options.strictRequests === true,
+      clock,
+      logger,
+    });
     this.#passwords = passwords;
-    const longAnswers = new LongAnswers({ clock, defer });
-    this.#keys = { backend, clock, watches, longAnswers, gate, limits, doubts };
+    const largeResponses = new LongAnswers({ clock, defer });
+    this.#keys = {
+      backend,
+      clock,
+      watches,
+      longAnswers: largeResponses,
+      gate,
+      limits,
+      doubts: suspiciousRequests,
+    };
     this.#auth = { backend, gate, changes: new AuthChanges(backend, passwords), logger };
     this.#status = { backend, gate: rootOfBoth(gate, v3?.root), clock, commandLine, metrics, v3 };
     const headLimits = limits.headBytes + limits.urlBytes + limits.headers;
-    this.#isPlain = options.servesV2 !== false && headLimits + options.corsOrigins.length === 0;
+    this.#allowsFastPath =
+      options.servesV2 !== false && headLimits + options.corsOrigins.length === 0;
   }
 
   get isDraining(): boolean {
@@ -104,21 +117,21 @@ export class App implements Answerer {
 
   /** The number of requests that await a response, excluding watches. */
   get pending(): number {
-    return this.#open.size + this.#waiting + this.#keys.longAnswers.size;
+    return this.#openResponses.size + this.#pendingFastPathCount + this.#keys.longAnswers.size;
   }
 
   /** The number of requests that were rejected since `drain` was called. */
   get turnedAway(): number {
-    return this.#turnedAway;
+    return this.#drainRejectionCount;
   }
 
   answer(
     request: WholeRequest,
-    makeReader: () => WatchReader,
+    createReader: () => WatchReader,
   ): Answer | 'pieces' | Promise<Answer | 'pieces'> | undefined {
-    if (!this.#isPlain || this.#isDraining || this.#keys.gate.enabled) return undefined;
+    if (!this.#allowsFastPath || this.#isDraining || this.#keys.gate.enabled) return undefined;
     const { method, url, body } = request;
-    const target = readTarget(url);
+    const target = parseTarget(url);
     if (target === undefined || cleanUrlPath(target.path) !== target.path) return undefined;
     const { path, query } = target;
     // A path such as "/v2/keysX" does not name a key.
@@ -127,33 +140,33 @@ export class App implements Answerer {
     const { clock } = this.#options;
     const receivedAt = clock.now();
     this.#status.metrics.received(method);
-    const tell = (told: Told): Answer | 'pieces' => {
-      const whole = giveInPieces(this.#keys, told, makeReader);
+    const deliver = (result: Told): Answer | 'pieces' => {
+      const response = giveInPieces(this.#keys, result, createReader);
       // Exclude watches from the latency metrics: their duration does not reflect the server's speed.
-      if ('watch' in told && whole === undefined) return 'pieces';
-      const { status = 200 } = whole ?? {};
+      if ('watch' in result && response === undefined) return 'pieces';
+      const { status = 200 } = response ?? {};
       this.#status.metrics.answered(method, status, clock.now() - receivedAt);
-      return whole ?? 'pieces';
+      return response ?? 'pieces';
     };
     try {
-      const told = answerKeys(this.#keys, request, { method, path, query, body });
-      if (!(told instanceof Promise)) return tell(told);
-      this.#waiting += 1;
-      return told
-        .catch((error: unknown) => this.#failed(url, error))
-        .then((answer) => {
-          this.#waiting -= 1;
-          return tell(answer);
+      const result = answerKeys(this.#keys, request, { method, path, query, body });
+      if (!(result instanceof Promise)) return deliver(result);
+      this.#pendingFastPathCount += 1;
+      return result
+        .catch((error: unknown) => this.#handleFailure(url, error))
+        .then((resolved) => {
+          this.#pendingFastPathCount -= 1;
+          return deliver(resolved);
         });
     } catch (error) {
-      return tell(this.#failed(url, error));
+      return deliver(this.#handleFailure(url, error));
     }
   }
 
   readonly handle: RequestListener = (request, response) => {
     const { backend, corsOrigins } = this.#options;
-    this.#count(request, response);
-    const target = isHttp1(request) ? readTarget(request.url ?? '/') : undefined;
+    this.#recordMetrics(request, response);
+    const target = isHttp1(request) ? parseTarget(request.url ?? '/') : undefined;
     if (target === undefined) {
       response.shouldKeepAlive = false;
       sendText(response, 400, ['Content-Type', plainType], '400 Bad Request');
@@ -164,12 +177,12 @@ export class App implements Answerer {
       response.writeHead(200, ['Content-Length', '0']);
       response.end();
     } else if (this.#isDraining) {
-      this.#turnAway(request, response, target.path);
+      this.#rejectWhileDraining(request, response, target.path);
     } else if (!refuseHead(this.#keys.limits, backend, request, response)) {
-      this.#open.add(response);
+      this.#openResponses.add(response);
       this.#route(request, response, target)
         .catch((error: unknown) => this.#onError(request, response, error))
-        .finally(() => this.#open.delete(response));
+        .finally(() => this.#openResponses.delete(response));
     }
   };
 
@@ -177,7 +190,7 @@ export class App implements Answerer {
   drain(): void {
     this.#isDraining = true;
     // Close these connections after their response, so that no further request races with the shutdown.
-    for (const response of this.#open) response.shouldKeepAlive = false;
+    for (const response of this.#openResponses) response.shouldKeepAlive = false;
   }
 
   endWatches(): void {
@@ -189,7 +202,7 @@ export class App implements Answerer {
     return this.#passwords.close();
   }
 
-  #count({ method = '' }: IncomingMessage, response: ServerResponse): void {
+  #recordMetrics({ method = '' }: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.#options;
     const receivedAt = clock.now();
     this.#status.metrics.received(method);
@@ -203,12 +216,12 @@ export class App implements Answerer {
   async #route(
     request: IncomingMessage,
     response: ServerResponse,
-    { path, query }: Target,
+    { path, query }: RequestTarget,
   ): Promise<void> {
     const { v3, servesV2 = true, profiling = false } = this.#options;
-    const clean = cleanUrlPath(path);
-    if (clean !== path) {
-      redirect(request, response, clean, query);
+    const cleanPath = cleanUrlPath(path);
+    if (cleanPath !== path) {
+      redirect(request, response, cleanPath, query);
     } else if (!servesV2 && path.startsWith('/v2/')) {
       sendPlain(response, 404, '404 page not found\n');
     } else if (path === '/v2/keys' || path.startsWith('/v2/keys/')) {
@@ -223,7 +236,7 @@ export class App implements Answerer {
     } else if (v3?.gateway !== undefined && /^\/v3(beta)?\//.test(path)) {
       await v3.gateway(request, response, path);
     } else if (profiling && path.startsWith('/debug/pprof/')) {
-      this.#profiling ??= this.#makeProfiling();
+      this.#profiling ??= this.#loadProfiling();
       await (await this.#profiling).handle(request, response, path, query);
     } else if (!(await handleStatus(this.#status, request, response, path, query))) {
       sendPlain(response, 404, '404 page not found\n');
@@ -231,19 +244,19 @@ export class App implements Answerer {
   }
 
   /** Imports the profiling routes on first use, because normal operation does not need them. */
-  async #makeProfiling(): Promise<Profiling> {
+  async #loadProfiling(): Promise<Profiling> {
     const { Profiling } = await import('./pprof-routes.js');
     return new Profiling(this.#status);
   }
 
-  #turnAway({ method }: IncomingMessage, response: ServerResponse, path: string): void {
+  #rejectWhileDraining({ method }: IncomingMessage, response: ServerResponse, path: string): void {
     const { backend, v3 } = this.#options;
-    this.#turnedAway += 1;
+    this.#drainRejectionCount += 1;
     // Nothing was proposed, so the client can safely retry on another endpoint.
     response.setHeader('Connection', 'close');
     if (v3?.turnAway(response, path) === true) return;
-    const stopped = { code: 300, cause: 'etcdserver: server stopped', index: 0 };
-    sendApiError(response, backend, stopped, method === 'HEAD', 503);
+    const stoppedError = { code: 300, cause: 'etcdserver: server stopped', index: 0 };
+    sendApiError(response, backend, stoppedError, method === 'HEAD', 503);
   }
 
   #onError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
@@ -252,12 +265,12 @@ export class App implements Answerer {
       this.#options.logger.debug('a client disconnected in the middle of a request', { path });
       return;
     }
-    const answer = this.#failed(request.url, error);
-    if (!response.headersSent) send(response, answer);
+    const errorResponse = this.#handleFailure(request.url, error);
+    if (!response.headersSent) send(response, errorResponse);
     else response.destroy();
   }
 
-  #failed(url: string | undefined, error: unknown): Answer {
+  #handleFailure(url: string | undefined, error: unknown): Answer {
     const { logger } = this.#options;
     logger.error('a request failed', { path: pathForLog(url), error: errorMessage(error) });
     return failedAnswer();
@@ -272,28 +285,28 @@ function isHttp1(request: IncomingMessage): boolean {
   if (request.httpVersionMajor !== 1) return false;
   // This runs for every request, so avoid `headersDistinct`, which allocates an array per header.
   const { rawHeaders } = request;
-  let hosts = 0;
+  let hostHeaderCount = 0;
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const name = rawHeaders[i] ?? '';
-    if (name.length === 4 && name.toLowerCase() === 'host') hosts += 1;
+    if (name.length === 4 && name.toLowerCase() === 'host') hostHeaderCount += 1;
   }
-  return hosts < 2;
+  return hostHeaderCount < 2;
 }
 
 /** `path` is percent-decoded, `query` is raw. */
-type Target = { readonly path: string; readonly query: string };
+type RequestTarget = { readonly path: string; readonly query: string };
 
 /** Returns undefined if the path has an invalid percent escape. */
-function readTarget(asked: string): Target | undefined {
-  const url = originForm(asked);
-  const question = url.indexOf('?');
-  const path = unescape(question < 0 ? url : url.slice(0, question), false);
+function parseTarget(requestTarget: string): RequestTarget | undefined {
+  const url = toOriginForm(requestTarget);
+  const queryStart = url.indexOf('?');
+  const path = unescape(queryStart < 0 ? url : url.slice(0, queryStart), false);
   if (typeof path === 'object') return undefined;
-  return { path, query: question < 0 ? '' : url.slice(question + 1) };
+  return { path, query: queryStart < 0 ? '' : url.slice(queryStart + 1) };
 }
 
 /** Strips the scheme and host from an absolute URL, which is what clients send to a proxy. */
-function originForm(url: string): string {
+function toOriginForm(url: string): string {
   if (url.startsWith('/')) return url;
   const rest = url.replace(/^https?:\/\/[^/?]*/i, '');
   return rest.startsWith('/') ? rest : `/${rest}`;
@@ -308,8 +321,8 @@ export function cleanUrlPath(path: string): string {
     if (part === '..') parts.pop();
     else parts.push(part);
   }
-  const clean = `/${parts.join('/')}`;
-  return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
+  const cleanPath = `/${parts.join('/')}`;
+  return path.endsWith('/') && cleanPath !== '/' ? `${cleanPath}/` : cleanPath;
 }
 
 /** The replacements of Go's html.EscapeString. */
@@ -324,13 +337,13 @@ const htmlEscapes: Readonly<Record<string, string>> = {
 function redirect(
   request: IncomingMessage,
   response: ServerResponse,
-  clean: string,
+  cleanPath: string,
   query: string,
 ): void {
-  const encoded = encodePath(clean);
+  const encoded = encodePath(cleanPath);
   const location = query === '' ? encoded : `${encoded}?${query}`;
   const isRead = request.method === 'GET' || request.method === 'HEAD';
-  const href = location.replace(/[&<>"']/g, (found) => htmlEscapes[found] ?? found);
+  const href = location.replace(/[&<>"']/g, (char) => htmlEscapes[char] ?? char);
   const body = isRead ? `<a href="${href}">Moved Permanently</a>.\n\n` : '';
   response.statusCode = 301;
   response.setHeader('Location', location);
@@ -340,8 +353,8 @@ function redirect(
 
 /** Escapes a path like Go's (*URL).EscapedPath. */
 function encodePath(path: string): string {
-  return encodeURI(path).replace(/[!*'()?#]/g, (found) => {
-    return `%${found.charCodeAt(0).toString(16).toUpperCase()}`;
+  return encodeURI(path).replace(/[!*'()?#]/g, (char) => {
+    return `%${char.charCodeAt(0).toString(16).toUpperCase()}`;
   });
 }
 

@@ -12,31 +12,31 @@ export type RoleRequest = {
 };
 
 /** Carries no message, because etcd reports all invalid bodies with the same one. */
-class Unreadable extends Error {}
+class InvalidBodyError extends Error {}
 
 /** Returns undefined if the body is not JSON or has the wrong shape. */
 export function readUserBody(text: string): UserRequest | undefined {
-  return unlessUnreadable(() => {
-    const fields = fieldsOf(JSON.parse(text));
+  return tryParse(() => {
+    const fields = parseFields(JSON.parse(text));
     return {
-      user: string(fields.get('user')),
-      password: string(fields.get('password')),
-      roles: strings(fields.get('roles')),
-      grant: strings(fields.get('grant')) ?? [],
-      revoke: strings(fields.get('revoke')) ?? [],
+      user: parseString(fields.get('user')),
+      password: parseString(fields.get('password')),
+      roles: parseStrings(fields.get('roles')),
+      grant: parseStrings(fields.get('grant')) ?? [],
+      revoke: parseStrings(fields.get('revoke')) ?? [],
     };
   });
 }
 
 /** Returns undefined if the body is not JSON or has the wrong shape. */
 export function readRoleBody(text: string): RoleRequest | undefined {
-  return unlessUnreadable(() => {
-    const fields = fieldsOf(JSON.parse(text));
+  return tryParse(() => {
+    const fields = parseFields(JSON.parse(text));
     return {
-      role: string(fields.get('role')),
-      permissions: patterns(fields.get('permissions')),
-      grant: patterns(fields.get('grant')),
-      revoke: patterns(fields.get('revoke')),
+      role: parseString(fields.get('role')),
+      permissions: parsePatterns(fields.get('permissions')),
+      grant: parsePatterns(fields.get('grant')),
+      revoke: parsePatterns(fields.get('revoke')),
     };
   });
 }
@@ -45,41 +45,41 @@ export function isEmpty({ read, write }: Patterns): boolean {
   return (read ?? []).length === 0 && (write ?? []).length === 0;
 }
 
-function unlessUnreadable<T>(read: () => T): T | undefined {
+function tryParse<T>(parse: () => T): T | undefined {
   try {
-    return read();
+    return parse();
   } catch (error) {
-    if (error instanceof Unreadable || error instanceof SyntaxError) return undefined;
+    if (error instanceof InvalidBodyError || error instanceof SyntaxError) return undefined;
     throw error;
   }
 }
 
 /** Returns an object's fields by lowercase name, or an empty map for null. */
-function fieldsOf(value: unknown): ReadonlyMap<string, unknown> {
+function parseFields(value: unknown): ReadonlyMap<string, unknown> {
   const fields = new Map<string, unknown>();
   if (value === null || value === undefined) return fields;
-  if (typeof value !== 'object' || Array.isArray(value)) throw new Unreadable();
+  if (typeof value !== 'object' || Array.isArray(value)) throw new InvalidBodyError();
   for (const [name, field] of Object.entries(value)) {
-    const lower = name.toLowerCase();
-    if (fields.has(lower)) throw new Unreadable();
-    fields.set(lower, field);
+    const lowerName = name.toLowerCase();
+    if (fields.has(lowerName)) throw new InvalidBodyError();
+    fields.set(lowerName, field);
   }
   return fields;
 }
 
-function patterns(value: unknown): Patterns {
-  const kv = fieldsOf(fieldsOf(value).get('kv'));
-  return { read: strings(kv.get('read')), write: strings(kv.get('write')) };
+function parsePatterns(value: unknown): Patterns {
+  const kv = parseFields(parseFields(value).get('kv'));
+  return { read: parseStrings(kv.get('read')), write: parseStrings(kv.get('write')) };
 }
 
-function string(value: unknown): string {
+function parseString(value: unknown): string {
   if (value === null || value === undefined) return '';
-  if (typeof value !== 'string') throw new Unreadable();
+  if (typeof value !== 'string') throw new InvalidBodyError();
   return value;
 }
 
-function strings(value: unknown): readonly string[] | null {
+function parseStrings(value: unknown): readonly string[] | null {
   if (value === null || value === undefined) return null;
-  if (!Array.isArray(value)) throw new Unreadable();
-  return value.map(string);
+  if (!Array.isArray(value)) throw new InvalidBodyError();
+  return value.map(parseString);
 }

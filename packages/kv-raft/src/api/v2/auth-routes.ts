@@ -20,24 +20,24 @@ export type AuthRoutes = {
 };
 
 /** A request that has passed routing and authorization. */
-type Asked = AuthRoutes & {
+type RequestContext = AuthRoutes & {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   /** The user or role name in the path; empty for other resources. */
   readonly name: string;
 };
-type Handler = (asked: Asked) => Promise<void> | void;
+type Handler = (context: RequestContext) => Promise<void> | void;
 type Resource = { readonly allow: string; readonly methods: ReadonlyMap<string, Handler> };
 
 const bodyBytesMax = 1024 * 1024;
-const refusedText = 'Insufficient credentials';
+const unauthorizedMessage = 'Insufficient credentials';
 
 const resources: Readonly<Record<'enable' | 'users' | 'user' | 'roles' | 'role', Resource>> = {
-  enable: resource({ GET: showSwitch, PUT: enable, DELETE: disable }),
-  users: resource({ GET: listUsers }),
-  user: resource({ GET: showUser, PUT: putUser, DELETE: deleteUser }),
-  roles: resource({ GET: listRoles }),
-  role: resource({ GET: showRole, PUT: putRole, DELETE: deleteRole }),
+  enable: defineResource({ GET: showAuthStatus, PUT: enable, DELETE: disable }),
+  users: defineResource({ GET: listUsers }),
+  user: defineResource({ GET: showUser, PUT: putUser, DELETE: deleteUser }),
+  roles: defineResource({ GET: listRoles }),
+  role: defineResource({ GET: showRole, PUT: putRole, DELETE: deleteRole }),
 };
 
 /** `path` must be decoded, canonical and start with /v2/auth. Returns false if no route matches. */
@@ -48,29 +48,31 @@ export async function handleAuth(
   path: string,
 ): Promise<boolean> {
   const { backend, gate } = options;
-  const [kind = '', name = '', ...deeper] = path.slice('/v2/auth/'.length).split('/');
-  const isSwitch = path === '/v2/auth/enable';
-  if (!isSwitch && kind !== 'users' && kind !== 'roles') return false;
-  if (!isCapable(backend.versions.cluster)) {
+  const [kind = '', name = '', ...extraSegments] = path.slice('/v2/auth/'.length).split('/');
+  const isEnablePath = path === '/v2/auth/enable';
+  if (!isEnablePath && kind !== 'users' && kind !== 'roles') return false;
+  if (!supportsAuth(backend.versions.cluster)) {
     const message = 'Not capable of accessing auth feature during rolling upgrades.';
     sendMessage(response, undefined, 500, message);
     return true;
   }
-  if (deeper.some((part) => part !== '')) {
+  if (extraSegments.some((segment) => segment !== '')) {
     sendMessage(response, undefined, 400, 'Invalid path');
     return true;
   }
-  const single = kind === 'users' ? 'user' : 'role';
+  const itemResource = kind === 'users' ? 'user' : 'role';
   const { allow, methods } =
-    resources[isSwitch ? 'enable' : name !== '' ? single : kind === 'users' ? 'users' : 'roles'];
+    resources[
+      isEnablePath ? 'enable' : name !== '' ? itemResource : kind === 'users' ? 'users' : 'roles'
+    ];
   const handler = methods.get(request.method ?? '');
   if (handler === undefined) {
     sendMethodNotAllowed(response, allow);
     return true;
   }
-  const isFree = isSwitch && request.method === 'GET';
-  if (!isFree && !(await admitRoot(gate, request, response))) return true;
-  await handler({ ...options, request, response, name: isSwitch ? '' : name });
+  const isPublic = isEnablePath && request.method === 'GET';
+  if (!isPublic && !(await admitRoot(gate, request, response))) return true;
+  await handler({ ...options, request, response, name: isEnablePath ? '' : name });
   return true;
 }
 
@@ -82,43 +84,43 @@ export async function admitRoot(
 ): Promise<boolean> {
   if (!gate.enabled) return true;
   const decision = await gate.isRoot(request.headers.authorization, senderOf(request));
-  if (decision === 'refused') sendMessage(response, undefined, 401, refusedText);
+  if (decision === 'refused') sendMessage(response, undefined, 401, unauthorizedMessage);
   if (decision === 'busy') {
     sendMessage(response, undefined, 503, failureText('E_RAFT_TOO_MANY_REQUESTS'));
   }
   return decision === 'allowed';
 }
 
-function resource(methods: Readonly<Record<string, Handler>>): Resource {
+function defineResource(methods: Readonly<Record<string, Handler>>): Resource {
   return { allow: Object.keys(methods).join(','), methods: new Map(Object.entries(methods)) };
 }
 
 /** Members older than 2.1 do not support auth, and would allow requests that the others reject. */
-function isCapable(clusterVersion: string | undefined): boolean {
+function supportsAuth(clusterVersion: string | undefined): boolean {
   const [major = 0, minor = 0] = (clusterVersion ?? '0.0').split('.').map(Number);
   return major > 2 || (major === 2 && minor >= 1);
 }
 
-function showSwitch({ backend, response }: Asked): void {
+function showAuthStatus({ backend, response }: RequestContext): void {
   sendJson(response, backend, 200, { enabled: backend.auth.enabled });
 }
 
-async function enable(asked: Asked): Promise<void> {
-  sendDone(asked, await asked.changes.enable(), 'auth was enabled');
+async function enable(context: RequestContext): Promise<void> {
+  sendEmptyResult(context, await context.changes.enable(), 'auth was enabled');
 }
 
-async function disable(asked: Asked): Promise<void> {
-  sendDone(asked, await asked.changes.disable(), 'auth was disabled');
+async function disable(context: RequestContext): Promise<void> {
+  sendEmptyResult(context, await context.changes.disable(), 'auth was disabled');
 }
 
-function listUsers({ backend, response }: Asked): void {
+function listUsers({ backend, response }: RequestContext): void {
   const { auth } = backend;
   const users = auth.userNames().flatMap((name) => auth.user(name)?.value ?? []);
   const bodies = users.map((user) => userBody(backend, user));
   sendJson(response, backend, 200, { users: bodies.length === 0 ? null : bodies });
 }
 
-function showUser({ backend, response, name }: Asked): void {
+function showUser({ backend, response, name }: RequestContext): void {
   const user = backend.auth.user(name)?.value;
   if (user === undefined) {
     sendMessage(response, backend.clusterId, 404, `auth: User ${name} does not exist.`);
@@ -127,9 +129,9 @@ function showUser({ backend, response, name }: Asked): void {
   }
 }
 
-async function putUser(asked: Asked): Promise<void> {
-  const { backend, changes, response, name } = asked;
-  const text = await readText(asked);
+async function putUser(context: RequestContext): Promise<void> {
+  const { backend, changes, response, name } = context;
+  const text = await readText(context);
   if (text === undefined) return;
   const body = readUserBody(text);
   if (body === undefined) {
@@ -141,32 +143,32 @@ async function putUser(asked: Asked): Promise<void> {
     sendMessage(response, backend.clusterId, 400, message);
     return;
   }
-  const givesRoles = (body.roles ?? []).length > 0;
-  const merges = body.grant.length > 0 || body.revoke.length > 0;
-  if (merges && givesRoles) {
+  const hasRoles = (body.roles ?? []).length > 0;
+  const hasGrantOrRevoke = body.grant.length > 0 || body.revoke.length > 0;
+  if (hasGrantOrRevoke && hasRoles) {
     const message = 'User JSON contains both roles and grant/revoke';
     sendMessage(response, backend.clusterId, 400, message);
-  } else if (merges) {
-    sendUser(asked, 200, await changes.updateUser(body));
-  } else if (givesRoles) {
-    sendUser(asked, 200, await changes.createUser(body));
+  } else if (hasGrantOrRevoke) {
+    sendUser(context, 200, await changes.updateUser(body));
+  } else if (hasRoles) {
+    sendUser(context, 200, await changes.createUser(body));
   } else {
     const { created, outcome } = await changes.createOrUpdateUser(body);
-    sendUser(asked, created ? 201 : 200, outcome);
+    sendUser(context, created ? 201 : 200, outcome);
   }
 }
 
-async function deleteUser(asked: Asked): Promise<void> {
-  sendDone(asked, await asked.changes.deleteUser(asked.name), 'a user was deleted');
+async function deleteUser(context: RequestContext): Promise<void> {
+  sendEmptyResult(context, await context.changes.deleteUser(context.name), 'a user was deleted');
 }
 
-function listRoles({ backend, response }: Asked): void {
+function listRoles({ backend, response }: RequestContext): void {
   const { auth } = backend;
   const roles = auth.roleNames().flatMap((name) => auth.role(name)?.value ?? []);
   sendJson(response, backend, 200, { roles: roles.map(roleBody) });
 }
 
-function showRole({ backend, response, name }: Asked): void {
+function showRole({ backend, response, name }: RequestContext): void {
   const role = backend.auth.role(name)?.value;
   if (role === undefined) {
     sendMessage(response, backend.clusterId, 404, `auth: Role ${name} does not exist.`);
@@ -175,9 +177,9 @@ function showRole({ backend, response, name }: Asked): void {
   }
 }
 
-async function putRole(asked: Asked): Promise<void> {
-  const { backend, changes, response, name } = asked;
-  const text = await readText(asked);
+async function putRole(context: RequestContext): Promise<void> {
+  const { backend, changes, response, name } = context;
+  const text = await readText(context);
   if (text === undefined) return;
   const body = readRoleBody(text);
   if (body === undefined) {
@@ -190,27 +192,31 @@ async function putRole(asked: Asked): Promise<void> {
     return;
   }
   if (isEmpty(body.grant) && isEmpty(body.revoke)) {
-    sendRole(asked, 201, await changes.createRole(name, body.permissions));
+    sendRole(context, 201, await changes.createRole(name, body.permissions));
   } else if (!isEmpty(body.permissions)) {
     const message = 'Role JSON contains both permissions and grant/revoke';
     sendMessage(response, backend.clusterId, 400, message);
   } else {
-    sendRole(asked, 200, await changes.updateRole(name, body));
+    sendRole(context, 200, await changes.updateRole(name, body));
   }
 }
 
-async function deleteRole(asked: Asked): Promise<void> {
-  sendDone(asked, await asked.changes.deleteRole(asked.name), 'a role was deleted');
+async function deleteRole(context: RequestContext): Promise<void> {
+  sendEmptyResult(context, await context.changes.deleteRole(context.name), 'a role was deleted');
 }
 
 /** Expands the user's roles and omits deleted ones. (etcd does not show a user with a deleted role at all.) */
 function userBody(backend: Backend, { user, roles }: User): object {
-  const known = (roles ?? []).flatMap((name) => backend.auth.role(name)?.value ?? []);
-  return known.length === 0 ? { user } : { user, roles: known.map(roleBody) };
+  const existingRoles = (roles ?? []).flatMap((name) => backend.auth.role(name)?.value ?? []);
+  return existingRoles.length === 0 ? { user } : { user, roles: existingRoles.map(roleBody) };
 }
 
 /** Returns the body, or undefined after sending a 413 response. */
-async function readText({ backend, request, response }: Asked): Promise<string | undefined> {
+async function readText({
+  backend,
+  request,
+  response,
+}: RequestContext): Promise<string | undefined> {
   const body = await readBody(request, bodyBytesMax);
   if (body !== undefined) return body.toString('utf8');
   sendMessage(response, backend.clusterId, 413, `the body is larger than ${bodyBytesMax} bytes`);
@@ -218,32 +224,36 @@ async function readText({ backend, request, response }: Asked): Promise<string |
 }
 
 /** The response never includes the password. */
-function sendUser(asked: Asked, status: number, outcome: Changed<User>): void {
-  if (!accepted(asked, outcome, 'a user was changed')) return;
+function sendUser(context: RequestContext, status: number, outcome: Changed<User>): void {
+  if (!checkOutcome(context, outcome, 'a user was changed')) return;
   const { user, roles } = outcome.value;
-  sendJson(asked.response, asked.backend, status, { user, roles });
+  sendJson(context.response, context.backend, status, { user, roles });
 }
 
-function sendRole(asked: Asked, status: number, outcome: Changed<Role>): void {
-  if (!accepted(asked, outcome, 'a role was changed')) return;
-  sendJson(asked.response, asked.backend, status, roleBody(outcome.value));
+function sendRole(context: RequestContext, status: number, outcome: Changed<Role>): void {
+  if (!checkOutcome(context, outcome, 'a role was changed')) return;
+  sendJson(context.response, context.backend, status, roleBody(outcome.value));
 }
 
-function sendDone(asked: Asked, outcome: Changed<undefined>, what: string): void {
-  if (!accepted(asked, outcome, what)) return;
-  const { backend, response } = asked;
+function sendEmptyResult(
+  context: RequestContext,
+  outcome: Changed<undefined>,
+  logMessage: string,
+): void {
+  if (!checkOutcome(context, outcome, logMessage)) return;
+  const { backend, response } = context;
   const headers = ['Content-Type', 'application/json', 'X-Etcd-Cluster-Id', backend.clusterId];
   sendText(response, 200, headers, '');
 }
 
 /** Logs a successful change and returns true. Otherwise sends the error response and returns false. */
-function accepted<T>(
-  { backend, logger, response, name }: Asked,
+function checkOutcome<T>(
+  { backend, logger, response, name }: RequestContext,
   outcome: Changed<T>,
-  what: string,
+  logMessage: string,
 ): outcome is { readonly ok: true; readonly value: T } {
   if (outcome.ok) {
-    logger.info(what, name === '' ? {} : { name });
+    logger.info(logMessage, name === '' ? {} : { name });
     return true;
   }
   if ('failure' in outcome) {

@@ -5,14 +5,18 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  * Calls `callback`, possibly more than once, when the response closes or the client closes its side
  * of the connection.
  */
-export function onGone(request: IncomingMessage, response: ServerResponse, tell: () => void): void {
+export function onGone(
+  request: IncomingMessage,
+  response: ServerResponse,
+  callback: () => void,
+): void {
   const { socket } = request;
   // Like Go's CloseNotifier, treat a half-closed connection as a client that has gone.
-  if (socket.readableEnded) tell();
-  else socket.once('end', tell);
+  if (socket.readableEnded) callback();
+  else socket.once('end', callback);
   response.on('close', () => {
-    socket.off('end', tell);
-    tell();
+    socket.off('end', callback);
+    callback();
   });
-  request.on('error', tell);
+  request.on('error', callback);
 }

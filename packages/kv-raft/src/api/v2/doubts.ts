@@ -13,16 +13,16 @@ import type { ApiError } from './reply.js';
 export type KeyRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'>;
 
 /** Minimum time between two warnings of the same kind, because programs repeat their mistakes. */
-const silenceMs = 60_000;
+const logIntervalMs = 60_000;
 /** Longer names cannot be a misspelling of a known parameter. */
 const nameLengthMax = 32;
 /**
  * Limit on the unknown names that are checked for typos. A 10 MiB form can hold millions, and each
  * check is slow.
  */
-const comparedMax = 32;
+const comparedNamesMax = 32;
 
-export type DoubtsOptions = {
+export type SuspiciousRequestsOptions = {
   /** Whether to reject suspicious requests (-strict-requests). Otherwise they are logged and handled as in etcd. */
   readonly strict: boolean;
   readonly clock: Clock;
@@ -30,10 +30,10 @@ export type DoubtsOptions = {
 };
 
 export class Doubts {
-  readonly #options: DoubtsOptions;
-  readonly #toldAt = new Map<number, number>();
+  readonly #options: SuspiciousRequestsOptions;
+  readonly #lastLoggedAt = new Map<number, number>();
 
-  constructor(options: DoubtsOptions) {
+  constructor(options: SuspiciousRequestsOptions) {
     this.#options = options;
   }
 
@@ -41,32 +41,33 @@ export class Doubts {
   ofBody(request: KeyRequest): ApiError | undefined {
     const type = request.headers['content-type'] ?? '';
     const cause = `a body of type "${type}" is ignored: send it as application/x-www-form-urlencoded`;
-    return this.#judge(request, { code: 210, cause, index: 0, status: 415 });
+    return this.#rejectOrLog(request, { code: 210, cause, index: 0, status: 415 });
   }
 
   /** Reports the first unknown parameter. Returns an error in strict mode. */
   ofNames(request: KeyRequest, names: Iterable<string>): ApiError | undefined {
-    let compared = 0;
+    let comparedCount = 0;
     for (const name of names) {
       if (keyParamNames.has(name)) continue;
-      compared += 1;
-      if (compared > comparedMax) break;
-      const near = name.length > nameLengthMax ? undefined : nearestName(name, [...keyParamNames]);
+      comparedCount += 1;
+      if (comparedCount > comparedNamesMax) break;
+      const suggestion =
+        name.length > nameLengthMax ? undefined : nearestName(name, [...keyParamNames]);
       // A name that resembles no parameter may be part of an unescaped value, so do not log it.
-      if (near === undefined && !this.#options.strict) continue;
-      const hint = near === undefined ? '' : `; did you mean "${near}"?`;
+      if (suggestion === undefined && !this.#options.strict) continue;
+      const hint = suggestion === undefined ? '' : `; did you mean "${suggestion}"?`;
       const cause = `unknown parameter "${name}"${hint}`;
-      return this.#judge(request, { code: 209, cause, index: 0 });
+      return this.#rejectOrLog(request, { code: 209, cause, index: 0 });
     }
     return undefined;
   }
 
-  #judge(request: KeyRequest, error: ApiError): ApiError | undefined {
+  #rejectOrLog(request: KeyRequest, error: ApiError): ApiError | undefined {
     const { strict, clock, logger } = this.#options;
     if (strict) return error;
     const now = clock.now();
-    if (now - (this.#toldAt.get(error.code) ?? -Infinity) < silenceMs) return undefined;
-    this.#toldAt.set(error.code, now);
+    if (now - (this.#lastLoggedAt.get(error.code) ?? -Infinity) < logIntervalMs) return undefined;
+    this.#lastLoggedAt.set(error.code, now);
     logger.warn('part of a request was ignored; use -strict-requests to reject such requests', {
       path: pathForLog(request.url),
       why: error.cause,

@@ -20,13 +20,13 @@ export interface Answerer {
    */
   answer(
     request: WholeRequest,
-    makeReader: () => WatchReader,
+    createReader: () => WatchReader,
   ): Answer | 'pieces' | Promise<Answer | 'pieces'> | undefined;
   /** If true, each connection is closed after its current response. */
   readonly isDraining: boolean;
 }
 
-type Leave = (bytes: Buffer) => void;
+type Fallback = (bytes: Buffer) => void;
 
 export type FastPathOptions = {
   /** Called when a connection becomes busy: it awaits a response, or the client has yet to read one. */
@@ -39,31 +39,31 @@ export type FastPathOptions = {
 
 export class FastPath {
   readonly options: FastPathOptions;
-  #answerer: Answerer | undefined;
+  #handler: Answerer | undefined;
   #clock: Clock | undefined;
   readonly #requests = new WholeRequests();
-  #date = { second: 0, text: '' };
+  #cachedDate = { second: 0, text: '' };
 
   constructor(options: FastPathOptions) {
     this.options = options;
   }
 
   /** Enables the fast path. Until then, every request goes to Node's server. */
-  serve(answerer: Answerer, clock: Clock): void {
-    this.#answerer = answerer;
+  serve(handler: Answerer, clock: Clock): void {
+    this.#handler = handler;
     this.#clock = clock;
   }
 
   get answerer(): Answerer | undefined {
-    return this.#answerer;
+    return this.#handler;
   }
 
   /**
    * Serves a connection, from which `firstBytes` were already read. On the first request that the
    * fast path cannot handle, calls `fallback` with the unprocessed bytes.
    */
-  take(socket: Socket, leave: Leave, firstBytes?: Buffer): void {
-    new Conversation(this, socket, leave).begin(firstBytes);
+  take(socket: Socket, fallback: Fallback, firstBytes?: Buffer): void {
+    new FastPathConnection(this, socket, fallback).begin(firstBytes);
   }
 
   /** Parses the request at the start of `bytes`. Returns undefined if it is not eligible for the fast path. */
@@ -74,10 +74,10 @@ export class FastPath {
   /** The value of the Date header, cached for one second. */
   date(): string {
     const second = Math.floor((this.#clock?.wallTime() ?? 0) / 1000);
-    if (second !== this.#date.second) {
-      this.#date = { second, text: new Date(second * 1000).toUTCString() };
+    if (second !== this.#cachedDate.second) {
+      this.#cachedDate = { second, text: new Date(second * 1000).toUTCString() };
     }
-    return this.#date.text;
+    return this.#cachedDate.text;
   }
 }
 
@@ -86,11 +86,11 @@ export class FastPath {
  * or unflushed stays in the socket's buffer, in order. The socket is paused only if there is such
  * data, because pausing and resuming it for every request costs 3% of a member's time.
  */
-class Conversation {
-  readonly #path: FastPath;
+class FastPathConnection {
+  readonly #fastPath: FastPath;
   readonly #socket: Socket;
-  readonly #leaveTo: Leave;
-  #waits = false;
+  readonly #fallback: Fallback;
+  #isAwaitingResponse = false;
   /** Set while a response is being streamed. */
   #reader: SocketReader | undefined;
   /**
@@ -98,14 +98,14 @@ class Conversation {
    * only the idle timeout can detect a disconnect. (Node's server keeps reading. No known client
    * pipelines after a watch.)
    */
-  #isHeldUp = false;
+  #isBlockedByWatch = false;
   /** True once the client has half-closed the connection. */
-  #isOver = false;
+  #hasClientEnded = false;
 
-  constructor(path: FastPath, socket: Socket, leave: Leave) {
-    this.#path = path;
+  constructor(fastPath: FastPath, socket: Socket, fallback: Fallback) {
+    this.#fastPath = fastPath;
     this.#socket = socket;
-    this.#leaveTo = leave;
+    this.#fallback = fallback;
   }
 
   begin(firstBytes: Buffer | undefined): void {
@@ -115,8 +115,8 @@ class Conversation {
     socket.on('close', this.#onClose);
     socket.on('timeout', this.#onTimeout);
     socket.on('error', this.#onError);
-    socket.on('drain', this.#onRead);
-    socket.setTimeout(this.#path.options.idleMs);
+    socket.on('drain', this.#onDrain);
+    socket.setTimeout(this.#fastPath.options.idleMs);
     if (firstBytes !== undefined) this.#onData(firstBytes);
   }
 
@@ -128,17 +128,17 @@ class Conversation {
     const socket = this.#socket;
     let rest = chunk;
     while (rest.length > 0 && !this.#isBusy()) {
-      const request = this.#path.read(rest, socket);
+      const request = this.#fastPath.read(rest, socket);
       const isLast = request === undefined || request.length === rest.length;
       if (!isLast && socket.writableCorked === 0) socket.cork();
-      if (request === undefined || !this.#take(request)) {
-        this.#leave(rest);
+      if (request === undefined || !this.#tryHandle(request)) {
+        this.#fallBackToNode(rest);
         return;
       }
       rest = rest.subarray(request.length);
     }
     if (rest.length > 0) {
-      this.#isHeldUp = this.#reader !== undefined;
+      this.#isBlockedByWatch = this.#reader !== undefined;
       socket.pause();
       socket.unshift(rest);
     }
@@ -147,32 +147,32 @@ class Conversation {
 
   /** While the connection is busy, new data stays in the socket's buffer. */
   #isBusy(): boolean {
-    return this.#waits || this.#socket.isPaused() || !this.#socket.writable;
+    return this.#isAwaitingResponse || this.#socket.isPaused() || !this.#socket.writable;
   }
 
   /** Returns false if the request must go to Node's server. */
-  #take(request: WholeRequest): boolean {
-    const answer = this.#path.answerer?.answer(request, this.#makeReader);
-    if (answer === undefined) return false;
-    if (answer instanceof Promise) {
-      this.#waits = true;
-      this.#path.options.onAsked(this.#socket);
-      void answer.then((told) => {
-        if (told === 'pieces') return;
-        this.#waits = false;
-        this.#write(told);
+  #tryHandle(request: WholeRequest): boolean {
+    const response = this.#fastPath.answerer?.answer(request, this.#createReader);
+    if (response === undefined) return false;
+    if (response instanceof Promise) {
+      this.#isAwaitingResponse = true;
+      this.#fastPath.options.onAsked(this.#socket);
+      void response.then((resolved) => {
+        if (resolved === 'pieces') return;
+        this.#isAwaitingResponse = false;
+        this.#write(resolved);
       });
-    } else if (answer !== 'pieces') {
+    } else if (response !== 'pieces') {
       this.#endWatch();
-      this.#write(answer);
+      this.#write(response);
     }
     return true;
   }
 
   readonly #onEnd = (): void => {
-    this.#isOver = true;
+    this.#hasClientEnded = true;
     if (this.#reader !== undefined) this.#reader.isOver();
-    else if (!this.#waits) this.#socket.end();
+    else if (!this.#isAwaitingResponse) this.#socket.end();
   };
 
   readonly #onClose = (): void => {
@@ -181,96 +181,101 @@ class Conversation {
 
   readonly #onTimeout = (): void => {
     // A socket that is blocked by a watch is not read, so a disconnect would go unnoticed.
-    if (!this.#waits || this.#isHeldUp) this.#socket.destroy();
+    if (!this.#isAwaitingResponse || this.#isBlockedByWatch) this.#socket.destroy();
   };
 
   readonly #onError = (): void => {
     this.#socket.destroy();
   };
 
-  readonly #makeReader = (): WatchReader => {
-    this.#waits = true;
-    this.#path.options.onAsked(this.#socket);
+  readonly #createReader = (): WatchReader => {
+    this.#isAwaitingResponse = true;
+    this.#fastPath.options.onAsked(this.#socket);
     this.#reader = new SocketReader(this.#socket, {
-      headOf: (headers) => this.#headOf(200, headers, false),
+      headOf: (headers) => this.#formatHead(200, headers, false),
       onEnd: () => {
         this.#endWatch();
         // The response head promised keep-alive. If the member is draining, the next request on
         // this connection is told so.
-        this.#goOn(!this.#socket.writableNeedDrain, this.#isOver);
+        this.#afterWrite(!this.#socket.writableNeedDrain, this.#hasClientEnded);
       },
     });
     return this.#reader;
   };
 
   #endWatch(): void {
-    this.#waits = false;
-    this.#isHeldUp = false;
+    this.#isAwaitingResponse = false;
+    this.#isBlockedByWatch = false;
     this.#reader = undefined;
   }
 
   /** Called when the response has been flushed. */
-  readonly #onRead = (): void => {
+  readonly #onDrain = (): void => {
     if (this.#reader !== undefined) return;
-    this.#path.options.onAnswered(this.#socket);
+    this.#fastPath.options.onAnswered(this.#socket);
     if (this.#socket.isPaused()) this.#socket.resume();
   };
 
-  #leave(bytes: Buffer): void {
+  #fallBackToNode(bytes: Buffer): void {
     const socket = this.#socket;
     socket.off('data', this.#onData);
     socket.off('end', this.#onEnd);
     socket.off('close', this.#onClose);
     socket.off('timeout', this.#onTimeout);
     socket.off('error', this.#onError);
-    socket.off('drain', this.#onRead);
+    socket.off('drain', this.#onDrain);
     socket.setTimeout(0);
     socket.uncork();
-    this.#leaveTo(bytes);
+    this.#fallback(bytes);
   }
 
   #write({ status, headers, body }: Answer): void {
     const socket = this.#socket;
     if (socket.destroyed) return;
-    const isLast = this.#isLast();
-    const bytes = Buffer.byteLength(body);
-    const isCounted = bytes <= countedBytesMax;
-    const text = isCounted
-      ? this.#headOf(status, headers, isLast, bytes) + body
-      : `${this.#headOf(status, headers, isLast)}${bytes.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
-    this.#goOn(socket.write(text, bytes === body.length ? 'latin1' : 'utf8'), isLast);
+    const isLast = this.#isLastResponse();
+    const bodyBytes = Buffer.byteLength(body);
+    const hasContentLength = bodyBytes <= countedBytesMax;
+    const text = hasContentLength
+      ? this.#formatHead(status, headers, isLast, bodyBytes) + body
+      : `${this.#formatHead(status, headers, isLast)}${bodyBytes.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
+    this.#afterWrite(socket.write(text, bodyBytes === body.length ? 'latin1' : 'utf8'), isLast);
   }
 
   /** Without `bodyBytes`, the response uses chunked encoding. */
-  #headOf(status: number, headers: readonly string[], isLast: boolean, bytes?: number): string {
+  #formatHead(
+    status: number,
+    headers: readonly string[],
+    isLast: boolean,
+    bodyBytes?: number,
+  ): string {
     let text = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
     for (let i = 0; i + 1 < headers.length; i += 2) text += `${headers[i]}: ${headers[i + 1]}\r\n`;
-    if (bytes !== undefined) text += `Content-Length: ${bytes}\r\n`;
-    text += `Date: ${this.#path.date()}\r\n`;
-    text += isLast ? 'Connection: close\r\n' : keepAliveLines;
-    return text + (bytes === undefined ? 'Transfer-Encoding: chunked\r\n\r\n' : '\r\n');
+    if (bodyBytes !== undefined) text += `Content-Length: ${bodyBytes}\r\n`;
+    text += `Date: ${this.#fastPath.date()}\r\n`;
+    text += isLast ? 'Connection: close\r\n' : keepAliveHeaders;
+    return text + (bodyBytes === undefined ? 'Transfer-Encoding: chunked\r\n\r\n' : '\r\n');
   }
 
-  #isLast(): boolean {
-    return this.#isOver || this.#path.answerer?.isDraining === true;
+  #isLastResponse(): boolean {
+    return this.#hasClientEnded || this.#fastPath.answerer?.isDraining === true;
   }
 
   /** Continues after a response was written. `isFlushed` is false if the socket applies backpressure. */
-  #goOn(isRead: boolean, isLast: boolean): void {
+  #afterWrite(isFlushed: boolean, isLast: boolean): void {
     const socket = this.#socket;
     if (isLast) {
       // Ignore any further requests.
       socket.off('data', this.#onData);
       socket.destroySoon();
     }
-    if (isRead) {
-      this.#onRead();
+    if (isFlushed) {
+      this.#onDrain();
     } else {
       socket.pause();
-      this.#path.options.onAsked(socket);
+      this.#fastPath.options.onAsked(socket);
     }
   }
 }
 
 /** The headers that Node's server sends, with the keep-alive timeout from listeners.ts. */
-const keepAliveLines = 'Connection: keep-alive\r\nKeep-Alive: timeout=300\r\n';
+const keepAliveHeaders = 'Connection: keep-alive\r\nKeep-Alive: timeout=300\r\n';

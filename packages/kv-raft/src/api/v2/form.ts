@@ -18,15 +18,15 @@ export function parseForm(text: string): FormResult {
    * Index of the next "=" at or after `start`. It is cached, because searching again for each of
    * many names without a value would take minutes.
    */
-  let equals = -1;
+  let equalsIndex = -1;
   while (start <= text.length) {
     separator.lastIndex = start;
     const end = separator.exec(text)?.index ?? text.length;
     if (end > start) {
-      if (equals < start) equals = text.indexOf('=', start);
-      if (equals < 0) equals = text.length;
-      const name = unescape(text.slice(start, Math.min(equals, end)), true);
-      const value = equals >= end ? '' : unescape(text.slice(equals + 1, end), true);
+      if (equalsIndex < start) equalsIndex = text.indexOf('=', start);
+      if (equalsIndex < 0) equalsIndex = text.length;
+      const name = unescape(text.slice(start, Math.min(equalsIndex, end)), true);
+      const value = equalsIndex >= end ? '' : unescape(text.slice(equalsIndex + 1, end), true);
       if (typeof name === 'object') return { ok: false, message: name.message };
       if (typeof value === 'object') return { ok: false, message: value.message };
       if (!values.has(name)) values.set(name, value);
@@ -39,21 +39,22 @@ export function parseForm(text: string): FormResult {
 /** Decodes percent escapes. Invalid UTF-8 becomes U+FFFD. */
 export function unescape(
   text: string,
-  plusIsBlank: boolean,
+  plusIsSpace: boolean,
 ): string | { readonly message: string } {
-  const plain = plusIsBlank && text.includes('+') ? text.replaceAll('+', ' ') : text;
-  const first = plain.indexOf('%');
-  if (first < 0) return plain;
-  const bad = /%(?![0-9a-fA-F]{2}).{0,2}/.exec(plain);
-  if (bad !== null) return { message: `invalid URL escape ${JSON.stringify(bad[0])}` };
+  const encoded = plusIsSpace && text.includes('+') ? text.replaceAll('+', ' ') : text;
+  const firstEscape = encoded.indexOf('%');
+  if (firstEscape < 0) return encoded;
+  const invalidEscape = /%(?![0-9a-fA-F]{2}).{0,2}/.exec(encoded);
+  if (invalidEscape !== null)
+    return { message: `invalid URL escape ${JSON.stringify(invalidEscape[0])}` };
   try {
-    return decodeURIComponent(plain);
+    return decodeURIComponent(encoded);
   } catch {
-    return decodeLoosely(plain);
+    return decodeLossy(encoded);
   }
 }
 
-function decodeLoosely(text: string): string {
+function decodeLossy(text: string): string {
   const bytes: number[] = [];
   for (let i = 0; i < text.length; i += 1) {
     if (text[i] === '%') {

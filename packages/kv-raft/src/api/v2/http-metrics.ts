@@ -6,7 +6,7 @@ import type { Backend } from '../../member/backend.js';
 import type { MemberMetrics } from '../../member/member-metrics.js';
 
 /** Gauges whose names end in `_total`, like a counter's. */
-const gauges: ReadonlySet<string> = new Set([
+const gaugesNamedTotal: ReadonlySet<string> = new Set([
   'etcd_server_pending_proposal_total',
   'etcd_server_file_descriptors_used_total',
   'etcd_server_snapshot_apply_in_progress_total',
@@ -31,7 +31,7 @@ export class HttpMetrics {
   );
   readonly #healthy = new Counter('etcd_server_health_success').fromZero();
   readonly #unhealthy = new Counter('etcd_server_health_failures').fromZero();
-  #watches = 0;
+  #watchCount = 0;
 
   constructor(member?: MemberMetrics) {
     this.#member = member;
@@ -42,7 +42,7 @@ export class HttpMetrics {
   }
 
   watchOpened(): void {
-    this.#watches += 1;
+    this.#watchCount += 1;
   }
 
   healthTold(isHealthy: boolean): void {
@@ -56,48 +56,48 @@ export class HttpMetrics {
   }
 
   /** Renders all metrics in the Prometheus text format, followed by `extraLines`. */
-  async render(backend: Backend, more: readonly string[] = []): Promise<string> {
+  async render(backend: Backend, extraLines: readonly string[] = []): Promise<string> {
     const { server, cluster } = backend.versions;
-    const about = [
+    const infoMetrics = [
       ['etcd_server_version', `server_version="${server}"`],
       ['etcd_cluster_version', `cluster_version="${cluster ?? 'not_decided'}"`],
       ['etcd_server_id', `server_id="${backend.memberId}"`],
     ] as const;
-    const figures = [...(await processFigures())].flatMap(([name, value]) =>
-      [name, ...(aliases.get(name) ?? [])].map((one) => [one, value] as const),
+    const processSamples = [...(await processFigures())].flatMap(([name, value]) =>
+      [name, ...(aliases.get(name) ?? [])].map((metricName) => [metricName, value] as const),
     );
     const stats = backend.store.stats();
     const members = backend.members().map(({ id }) => {
       const labels = `Local="${backend.memberId}",Remote="${id}"`;
       return { id, labels, isConnected: typeof backend.linkTo(id) === 'number' };
     });
-    const known = members.map(({ labels }) => [labels, 1] as const);
-    const active = members
+    const knownPeers = members.map(({ labels }) => [labels, 1] as const);
+    const activePeers = members
       .filter(({ id }) => id !== backend.memberId)
       .map(({ labels, isConnected }) => [labels, isConnected ? 1 : 0] as const);
     const lines = [
-      ...about.flatMap(([name, labels]) => renderFamily(name, 'gauge', [[labels, 1]])),
-      ...[...backend.counters(), ...figures].flatMap(([name, value]) => {
-        const isCounter = name.endsWith('_total') && !gauges.has(name);
+      ...infoMetrics.flatMap(([name, labels]) => renderFamily(name, 'gauge', [[labels, 1]])),
+      ...[...backend.counters(), ...processSamples].flatMap(([name, value]) => {
+        const isCounter = name.endsWith('_total') && !gaugesNamedTotal.has(name);
         return renderFamily(name, isCounter ? 'counter' : 'gauge', [['', value]]);
       }),
-      ...renderFamily('etcd_network_known_peers', 'gauge', known),
-      ...renderFamily('etcd_network_active_peers', 'gauge', active),
+      ...renderFamily('etcd_network_known_peers', 'gauge', knownPeers),
+      ...renderFamily('etcd_network_active_peers', 'gauge', activePeers),
       ...(this.#member?.render() ?? []),
       ...this.#healthy.render(),
       ...this.#unhealthy.render(),
       ...this.#received.render(),
       ...this.#failed.render(),
       ...this.#durations.render(),
-      ...renderStore(stats, this.#watches, 'etcd_store'),
-      ...renderStore(stats, this.#watches, 'etcd_debugging_store'),
-      ...more,
+      ...renderStore(stats, this.#watchCount, 'etcd_store'),
+      ...renderStore(stats, this.#watchCount, 'etcd_debugging_store'),
+      ...extraLines,
     ];
     return `${lines.join('\n')}\n`;
   }
 }
 
-function renderStore(stats: StoreStats, watches: number, prefix: string): string[] {
+function renderStore(stats: StoreStats, watchCount: number, prefix: string): string[] {
   const action = (name: string, count: number) => [`action="${name}"`, count] as const;
   return [
     ...renderFamily(`${prefix}_reads_total`, 'counter', [action('get', stats.getsSuccess)]),
@@ -119,7 +119,7 @@ function renderStore(stats: StoreStats, watches: number, prefix: string): string
       action('compareAndDelete', stats.compareAndDeleteFail),
     ]),
     ...renderFamily(`${prefix}_expires_total`, 'counter', [['', stats.expireCount]]),
-    ...renderFamily(`${prefix}_watch_requests_total`, 'counter', [['', watches]]),
+    ...renderFamily(`${prefix}_watch_requests_total`, 'counter', [['', watchCount]]),
     ...renderFamily(`${prefix}_watchers`, 'gauge', [['', stats.watchers]]),
   ];
 }

@@ -57,7 +57,7 @@ export type KeyParamsResult =
 const ttlMax = 9_223_372_036n;
 const uint64Max = 18_446_744_073_709_551_615n;
 
-class Bad extends Error {
+class ParamError extends Error {
   readonly error: ApiError;
 
   constructor(code: number, cause: string) {
@@ -74,32 +74,33 @@ export function readKeyParams(
 ): KeyParamsResult {
   const get = (name: string): string | undefined => form.get(name) ?? query.get(name);
   try {
-    return { ok: true, params: read(method, get) };
+    return { ok: true, params: parseOrThrow(method, get) };
   } catch (error) {
-    if (error instanceof Bad) return { ok: false, error: error.error };
+    if (error instanceof ParamError) return { ok: false, error: error.error };
     throw error;
   }
 }
 
-function read(method: KeyMethod, get: (name: string) => string | undefined): KeyParams {
-  const prevIndex = index(get, 'prevIndex');
-  const waitIndex = index(get, 'waitIndex');
-  const recursive = boolean(get, 'recursive');
-  const sorted = boolean(get, 'sorted');
-  const wait = boolean(get, 'wait');
-  const dir = boolean(get, 'dir');
-  const quorum = boolean(get, 'quorum');
-  const stream = boolean(get, 'stream');
-  if (wait && method !== 'GET') throw new Bad(209, '"wait" can only be used with GET requests');
+function parseOrThrow(method: KeyMethod, get: (name: string) => string | undefined): KeyParams {
+  const prevIndex = indexParam(get, 'prevIndex');
+  const waitIndex = indexParam(get, 'waitIndex');
+  const recursive = booleanParam(get, 'recursive');
+  const sorted = booleanParam(get, 'sorted');
+  const wait = booleanParam(get, 'wait');
+  const dir = booleanParam(get, 'dir');
+  const quorum = booleanParam(get, 'quorum');
+  const stream = booleanParam(get, 'stream');
+  if (wait && method !== 'GET')
+    throw new ParamError(209, '"wait" can only be used with GET requests');
   const prevValue = get('prevValue');
-  if (prevValue === '') throw new Bad(201, '"prevValue" cannot be empty');
-  const noValueOnSuccess = boolean(get, 'noValueOnSuccess');
-  const ttl = readTtl(get('ttl'));
-  const prevExist = optionalBoolean(get, 'prevExist');
-  const refresh = optionalBoolean(get, 'refresh') === true;
+  if (prevValue === '') throw new ParamError(201, '"prevValue" cannot be empty');
+  const noValueOnSuccess = booleanParam(get, 'noValueOnSuccess');
+  const ttl = parseTtl(get('ttl'));
+  const prevExist = optionalBooleanParam(get, 'prevExist');
+  const refresh = optionalBooleanParam(get, 'refresh') === true;
   const value = get('value') ?? '';
-  if (refresh && value !== '') throw new Bad(211, 'A value was provided on a refresh');
-  if (refresh && ttl === undefined) throw new Bad(212, 'No TTL value set');
+  if (refresh && value !== '') throw new ParamError(211, 'A value was provided on a refresh');
+  if (refresh && ttl === undefined) throw new ParamError(212, 'No TTL value set');
   return {
     value,
     ttl,
@@ -108,7 +109,7 @@ function read(method: KeyMethod, get: (name: string) => string | undefined): Key
     prevIndex,
     prevIndexText: Number.isSafeInteger(prevIndex)
       ? undefined
-      : unsigned(get('prevIndex') ?? '')?.toString(),
+      : parseUint64(get('prevIndex') ?? '')?.toString(),
     prevExist,
     refresh,
     recursive,
@@ -121,41 +122,41 @@ function read(method: KeyMethod, get: (name: string) => string | undefined): Key
   };
 }
 
-function index(get: (name: string) => string | undefined, name: string): number {
+function indexParam(get: (name: string) => string | undefined, name: string): number {
   const text = get(name);
   if (text === undefined) return 0;
-  const value = unsigned(text);
-  if (value === undefined) throw new Bad(203, `invalid value for "${name}"`);
+  const value = parseUint64(text);
+  if (value === undefined) throw new ParamError(203, `invalid value for "${name}"`);
   return Number(value);
 }
 
-function boolean(get: (name: string) => string | undefined, name: string): boolean {
+function booleanParam(get: (name: string) => string | undefined, name: string): boolean {
   const text = get(name);
   if (text === undefined) return false;
-  const value = goBoolean(text);
-  if (value === undefined) throw new Bad(209, `invalid value for "${name}"`);
+  const value = parseGoBoolean(text);
+  if (value === undefined) throw new ParamError(209, `invalid value for "${name}"`);
   return value;
 }
 
-function optionalBoolean(
+function optionalBooleanParam(
   get: (name: string) => string | undefined,
   name: string,
 ): boolean | undefined {
   const text = get(name);
   if (text === undefined) return undefined;
-  const value = goBoolean(text);
-  if (value === undefined) throw new Bad(209, `invalid value for ${name}`);
+  const value = parseGoBoolean(text);
+  if (value === undefined) throw new ParamError(209, `invalid value for ${name}`);
   return value;
 }
 
-function readTtl(text: string | undefined): number | undefined {
+function parseTtl(text: string | undefined): number | undefined {
   if (text === undefined || text === '') return undefined;
-  const value = unsigned(text);
-  if (value === undefined || value > ttlMax) throw new Bad(202, 'invalid value for "ttl"');
+  const value = parseUint64(text);
+  if (value === undefined || value > ttlMax) throw new ParamError(202, 'invalid value for "ttl"');
   return Number(value);
 }
 
-function unsigned(text: string): bigint | undefined {
+function parseUint64(text: string): bigint | undefined {
   // Ignore leading zeros. More than 20 significant digits always exceed 2^64.
   const digits = /^0*(\d{1,20})$/.exec(text)?.[1];
   if (digits === undefined) return undefined;
@@ -163,7 +164,7 @@ function unsigned(text: string): bigint | undefined {
   return value <= uint64Max ? value : undefined;
 }
 
-function goBoolean(text: string): boolean | undefined {
+function parseGoBoolean(text: string): boolean | undefined {
   switch (text) {
     case '1':
     case 't':

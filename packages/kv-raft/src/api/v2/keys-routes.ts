@@ -47,7 +47,7 @@ const noForm: ReadonlyMap<string, string> = new Map();
 const formBytesMax = 10 * 1024 * 1024;
 const noBody = Buffer.alloc(0);
 /** Listings of up to this many characters are rendered in one go. Longer ones are streamed. */
-const wholeLengthMax = 64 * 1024;
+const unstreamedLengthMax = 64 * 1024;
 
 /** `path` is decoded and canonical: "/v2/keys" or "/v2/keys/…". */
 export async function handleKeys(
@@ -64,39 +64,43 @@ export async function handleKeys(
   }
   const hasForm = method === 'PUT' || method === 'POST';
   const body = hasForm ? await readBody(request, formBytesOf(options.limits)) : noBody;
-  const told = await answerKeys(options, request, { method, path, query, body });
+  const result = await answerKeys(options, request, { method, path, query, body });
   if (response.destroyed) {
-    if ('rest' in told) told.rest.breakOff();
+    if ('rest' in result) result.rest.breakOff();
     return;
   }
   const isHead = method === 'HEAD';
-  if ('rest' in told && isHead) {
-    told.rest.breakOff();
-    response.writeHead(200, told.headers).end();
+  if ('rest' in result && isHead) {
+    result.rest.breakOff();
+    response.writeHead(200, result.headers).end();
     return;
   }
-  if ('watch' in told) beginsWatch(response);
-  const answer = giveInPieces(options, told, () => new ResponseReader(request, response));
-  if (answer !== undefined) send(response, answer, isHead);
+  if ('watch' in result) beginsWatch(response);
+  const completeResponse = giveInPieces(
+    options,
+    result,
+    () => new ResponseReader(request, response),
+  );
+  if (completeResponse !== undefined) send(response, completeResponse, isHead);
 }
 
 /** Starts streaming a watch or a large listing. If there is a complete response to send instead, returns it. */
 export function giveInPieces(
   { watches }: KeysOptions,
-  told: Told,
-  makeReader: () => WatchReader,
+  result: Told,
+  createReader: () => WatchReader,
 ): Answer | undefined {
-  if ('watch' in told) return watches.open(makeReader(), told.key, told.watch);
-  if (!('rest' in told)) return told;
-  told.rest.begin(makeReader(), told.headers);
+  if ('watch' in result) return watches.open(createReader(), result.key, result.watch);
+  if (!('rest' in result)) return result;
+  result.rest.begin(createReader(), result.headers);
   return undefined;
 }
 
 /** A request for a watch, whose events are streamed. */
-type WatchAsked = { readonly watch: KeyParams; readonly key: string };
+type WatchRequest = { readonly watch: KeyParams; readonly key: string };
 /** A listing that is too large to render in one go. */
-type LongListing = { readonly headers: string[]; readonly rest: LongAnswer };
-export type Told = Answer | WatchAsked | LongListing;
+type LargeListing = { readonly headers: string[]; readonly rest: LongAnswer };
+export type Told = Answer | WatchRequest | LargeListing;
 
 /**
  * Executes a fully received request, synchronously if possible. `body` is undefined if it exceeds
@@ -105,48 +109,48 @@ export type Told = Answer | WatchAsked | LongListing;
 export function answerKeys(
   options: KeysOptions,
   request: KeyRequest,
-  asked: {
+  parsedRequest: {
     readonly method: KeyMethod;
     readonly path: string;
     readonly query: string;
     readonly body: Buffer | undefined;
   },
 ): Told | Promise<Told> {
-  const { backend, limits, doubts, gate } = options;
-  const { method, path, query, body } = asked;
+  const { backend, limits, doubts: suspiciousRequests, gate } = options;
+  const { method, path, query, body } = parsedRequest;
   let form = noForm;
   if (method === 'PUT' || method === 'POST') {
-    const read = readForm(request, body, limits);
-    if (!read.ok) return apiErrorAnswer(backend, read.error);
-    const refusal = read.isIgnored ? doubts.ofBody(request) : undefined;
-    if (refusal !== undefined) return apiErrorAnswer(backend, refusal);
-    form = read.values;
+    const parsedForm = readForm(request, body, limits);
+    if (!parsedForm.ok) return apiErrorAnswer(backend, parsedForm.error);
+    const rejection = parsedForm.isIgnored ? suspiciousRequests.ofBody(request) : undefined;
+    if (rejection !== undefined) return apiErrorAnswer(backend, rejection);
+    form = parsedForm.values;
   }
   const parsedQuery = parseForm(query);
   if (!parsedQuery.ok) {
     return apiErrorAnswer(backend, { code: 210, cause: parsedQuery.message, index: 0 });
   }
-  const read = readKeyParams(method, parsedQuery.values, form);
-  if (!read.ok) return apiErrorAnswer(backend, read.error);
-  const { params } = read;
+  const parsedParams = readKeyParams(method, parsedQuery.values, form);
+  if (!parsedParams.ok) return apiErrorAnswer(backend, parsedParams.error);
+  const { params } = parsedParams;
   const key = keysPrefix + path.slice('/v2/keys'.length).replace(/\/+$/, '');
-  const refusal =
-    doubts.ofNames(request, parsedQuery.values.keys()) ??
-    doubts.ofNames(request, form.keys()) ??
+  const rejection =
+    suspiciousRequests.ofNames(request, parsedQuery.values.keys()) ??
+    suspiciousRequests.ofNames(request, form.keys()) ??
     refuseKey(limits, key.slice(keysPrefix.length), params.value);
-  if (refusal !== undefined) return apiErrorAnswer(backend, refusal);
-  const act = (): Told | Promise<Told> =>
+  if (rejection !== undefined) return apiErrorAnswer(backend, rejection);
+  const execute = (): Told | Promise<Told> =>
     method === 'GET' || method === 'HEAD'
-      ? answerRead(options, method, key, params)
-      : answerWrite(options, commandOf(method, key, params, options.clock), params);
-  if (!gate.enabled) return act();
-  return refusalOf(options, request, { method, key, recursive: params.recursive }).then(
-    (refused) => refused ?? act(),
+      ? executeRead(options, method, key, params)
+      : executeWrite(options, toCommand(method, key, params, options.clock), params);
+  if (!gate.enabled) return execute();
+  return checkAccess(options, request, { method, key, recursive: params.recursive }).then(
+    (denial) => denial ?? execute(),
   );
 }
 
 /** Returns an error response, or undefined if the sender has access. */
-async function refusalOf(
+async function checkAccess(
   { backend, gate }: KeysOptions,
   request: KeyRequest,
   { method, key, recursive }: KeyAccess,
@@ -163,7 +167,7 @@ async function refusalOf(
   return apiErrorAnswer(backend, { code: 110, cause: 'Insufficient credentials', index: 0 });
 }
 
-function answerRead(
+function executeRead(
   options: KeysOptions,
   method: 'GET' | 'HEAD',
   key: string,
@@ -173,17 +177,17 @@ function answerRead(
   if (params.quorum && method === 'GET') {
     return backend.readBarrier().then((barrier) => {
       if (!barrier.ok) return apiErrorAnswer(backend, failureError(barrier.failure));
-      return listing(options, key, params);
+      return readNode(options, key, params);
     });
   }
-  return params.wait ? { watch: params, key } : listing(options, key, params);
+  return params.wait ? { watch: params, key } : readNode(options, key, params);
 }
 
-function listing(
-  { backend, clock, limits, longAnswers }: KeysOptions,
+function readNode(
+  { backend, clock, limits, longAnswers: largeResponses }: KeysOptions,
   key: string,
   { recursive, sorted }: KeyParams,
-): Answer | LongListing {
+): Answer | LargeListing {
   const result = backend.store.list(key, { recursive, sorted });
   if (!result.ok) return apiErrorAnswer(backend, fromStoreError(result.error));
   const now = clock.wallTime();
@@ -197,15 +201,15 @@ function listing(
     return apiErrorAnswer(backend, tooLarge(413, cause));
   }
   const text = new ListingText(listing, now);
-  const body = text.next(wholeLengthMax);
+  const body = text.next(unstreamedLengthMax);
   const headers = stateHeaders(backend, backend.store.index);
   if (text.isOver) return { status: 200, headers, body };
-  const rest = longAnswers.hold(listing, text, body);
-  if (rest !== undefined) return { headers, rest };
+  const largeResponse = largeResponses.hold(listing, text, body);
+  if (largeResponse !== undefined) return { headers, rest: largeResponse };
   return apiErrorAnswer(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
 }
 
-async function answerWrite(
+async function executeWrite(
   { backend, clock }: KeysOptions,
   command: Command,
   params: KeyParams,
@@ -214,49 +218,49 @@ async function answerWrite(
   if (!outcome.ok) {
     const error =
       'failure' in outcome ? failureError(outcome.failure) : fromStoreError(outcome.error);
-    return apiErrorAnswer(backend, { ...error, cause: withWholeIndex(error.cause, params) });
+    return apiErrorAnswer(backend, { ...error, cause: withExactPrevIndex(error.cause, params) });
   }
   const { event } = outcome;
-  const quiet = params.noValueOnSuccess && hidesValue(event);
-  const body = quiet ? `{"action":"${event.action}"}\n` : renderEvent(event, clock.wallTime());
+  const omitsNodes = params.noValueOnSuccess && supportsNoValueOnSuccess(event);
+  const body = omitsNodes ? `{"action":"${event.action}"}\n` : renderEvent(event, clock.wallTime());
   const status = event.created && isCreation(event) ? 201 : 200;
   return { status, headers: stateHeaders(backend, event.storeIndex), body };
 }
 
 /** Makes a cause such as "[18446744073709551615 != 7]" show the requested index, not the nearest double. */
-function withWholeIndex(cause: string, { prevIndexText }: KeyParams): string {
+function withExactPrevIndex(cause: string, { prevIndexText }: KeyParams): string {
   if (prevIndexText === undefined) return cause;
   return cause.replace(/\[[^[\]]+ != (\d+)\]$/, `[${prevIndexText} != $1]`);
 }
 
 /** Chooses the store operation for a request, like `applyRequest` in etcd 2.3's etcdserver/server.go. */
-function commandOf(
+function toCommand(
   method: 'PUT' | 'POST' | 'DELETE',
   path: string,
   params: KeyParams,
   clock: Clock,
 ): Command {
   const { prevValue, prevIndex, prevExist, dir, refresh, recursive } = params;
-  const compares = prevValue !== undefined || prevIndex > 0;
+  const hasCondition = prevValue !== undefined || prevIndex > 0;
   if (method === 'DELETE') {
-    if (compares) return { kind: 'compareAndDelete', path, prevValue, prevIndex };
+    if (hasCondition) return { kind: 'compareAndDelete', path, prevValue, prevIndex };
     return { kind: 'delete', path, dir, recursive };
   }
   const { value } = params;
-  const expiration = expirationOf(params.ttl, clock);
+  const expiration = toExpiration(params.ttl, clock);
   // A new directory has no value. Update and compare-and-swap apply only to files, so they keep the
   // value.
-  const fresh = { path, value: dir ? '' : value, dir, expiration, refresh };
+  const newNode = { path, value: dir ? '' : value, dir, expiration, refresh };
   const content = { path, value, dir, expiration, refresh };
-  if (method === 'POST') return { kind: 'create', ...fresh, unique: true };
-  if (prevExist === false) return { kind: 'create', ...fresh, unique: false };
-  if (compares) return { kind: 'compareAndSwap', ...content, prevValue, prevIndex };
+  if (method === 'POST') return { kind: 'create', ...newNode, unique: true };
+  if (prevExist === false) return { kind: 'create', ...newNode, unique: false };
+  if (hasCondition) return { kind: 'compareAndSwap', ...content, prevValue, prevIndex };
   if (prevExist === true) return { kind: 'update', ...content };
-  return { kind: 'set', ...fresh };
+  return { kind: 'set', ...newNode };
 }
 
 /** The member that receives the request converts the TTL to an absolute time, using its own clock. */
-function expirationOf(ttl: number | undefined, clock: Clock): number | undefined {
+function toExpiration(ttl: number | undefined, clock: Clock): number | undefined {
   return ttl === undefined ? undefined : Math.round(clock.wallTime()) + ttl * 1000;
 }
 
@@ -272,18 +276,18 @@ function readForm(
       readonly isIgnored: boolean;
     }
   | { readonly ok: false; readonly error: ApiError } {
-  const type = mediaType(request.headers['content-type']);
-  if (!type.ok) return badForm(type.message);
+  const type = parseContentType(request.headers['content-type']);
+  if (!type.ok) return formError(type.message);
   // Like etcd, ignore a body of any other content type, which stores the empty string.
   if (type.type !== formType) return { ok: true, values: noForm, isIgnored: body?.length !== 0 };
   if (body === undefined) {
-    const { ok, error } = badForm('http: POST too large');
+    const { ok, error } = formError('http: POST too large');
     return { ok, error: limits.formBytes > 0 ? { ...error, status: 413 } : error };
   }
   const parsed = parseForm(body.toString('utf8'));
   return parsed.ok
     ? { ok: true, values: parsed.values, isIgnored: false }
-    : badForm(parsed.message);
+    : formError(parsed.message);
 }
 
 /** The maximum size of a form body. */
@@ -291,18 +295,18 @@ export function formBytesOf(limits: RequestLimits): number {
   return limits.formBytes > 0 ? limits.formBytes : formBytesMax;
 }
 
-function badForm(cause: string): { readonly ok: false; readonly error: ApiError } {
+function formError(cause: string): { readonly ok: false; readonly error: ApiError } {
   return { ok: false, error: { code: 210, cause, index: 0 } };
 }
 
 /** The type is empty if the header is missing. */
-function mediaType(header: string | undefined): MediaTypeResult {
+function parseContentType(header: string | undefined): MediaTypeResult {
   if (header === undefined || header === '') return { ok: true, type: '' };
   if (header === formType) return { ok: true, type: formType };
   return parseMediaType(header);
 }
 
-function hidesValue(event: Event): boolean {
+function supportsNoValueOnSuccess(event: Event): boolean {
   const { action } = event;
   return (
     action === 'set' || action === 'create' || action === 'update' || action === 'compareAndSwap'

@@ -7,18 +7,18 @@ import type { ListingText } from './render.js';
 import type { WatchReader } from './watch-reader.js';
 
 /** V8 allocates longer strings in its large object space, which is several times more expensive. */
-const pieceLength = 120 * 1024;
+const chunkLength = 120 * 1024;
 /** Rendering this many chunks takes about a millisecond. */
-const piecesPerTurn = 2;
+const chunksPerIteration = 2;
 /**
  * Limit on a member's concurrent large responses. Each holds the child lists of the directories
  * that it is traversing.
  */
-const answersMax = 64;
+const responsesMax = 64;
 /** At the limit, a response whose client has read nothing for this long is aborted to make room for a new one. */
 const stalledMs = 10_000;
 
-export type LongAnswersOptions = {
+export type LargeResponsesOptions = {
   readonly clock: Clock;
   /** Runs a function after pending I/O has been processed. Default: `setImmediate`. */
   readonly defer?: ((run: () => void) => void) | undefined;
@@ -29,10 +29,10 @@ export class LongAnswers {
   readonly #defer: (run: () => void) => void;
   readonly #open = new Set<LongAnswer>();
   /** Responses whose clients can take more data, in round-robin order. */
-  readonly #due = new Set<LongAnswer>();
+  readonly #ready = new Set<LongAnswer>();
   #isScheduled = false;
 
-  constructor({ clock, defer = setImmediate }: LongAnswersOptions) {
+  constructor({ clock, defer = setImmediate }: LargeResponsesOptions) {
     this.#clock = clock;
     this.#defer = defer;
   }
@@ -45,32 +45,32 @@ export class LongAnswers {
    * Pins the listing at its current state, so that the text after `firstChunk` can be streamed.
    * Returns undefined if too many responses are open.
    */
-  hold(listing: Listing, text: ListingText, first: string): LongAnswer | undefined {
-    if (this.#open.size >= answersMax) this.#makeRoom();
-    if (this.#open.size >= answersMax) return undefined;
-    const answer = new LongAnswer(listing, text, first, (isRead) => {
-      answer.waitsSince = isRead ? undefined : this.#clock.now();
-      if (isRead) this.#due.add(answer);
-      if (answer.isOver) this.#forget(answer);
-      else if (isRead) this.#schedule();
+  hold(listing: Listing, text: ListingText, firstChunk: string): LongAnswer | undefined {
+    if (this.#open.size >= responsesMax) this.#evictStalled();
+    if (this.#open.size >= responsesMax) return undefined;
+    const response = new LongAnswer(listing, text, firstChunk, (isWritable) => {
+      response.waitsSince = isWritable ? undefined : this.#clock.now();
+      if (isWritable) this.#ready.add(response);
+      if (response.isOver) this.#remove(response);
+      else if (isWritable) this.#schedule();
     });
-    this.#open.add(answer);
-    return answer;
+    this.#open.add(response);
+    return response;
   }
 
-  #makeRoom(): void {
+  #evictStalled(): void {
     let slowest: LongAnswer | undefined;
-    for (const answer of this.#open) {
-      const { waitsSince = Infinity } = answer;
-      if (waitsSince < (slowest?.waitsSince ?? Infinity)) slowest = answer;
+    for (const response of this.#open) {
+      const { waitsSince: blockedSince = Infinity } = response;
+      if (blockedSince < (slowest?.waitsSince ?? Infinity)) slowest = response;
     }
-    const since = slowest?.waitsSince ?? Infinity;
-    if (this.#clock.now() - since > stalledMs) slowest?.breakOff();
+    const oldestBlockedSince = slowest?.waitsSince ?? Infinity;
+    if (this.#clock.now() - oldestBlockedSince > stalledMs) slowest?.breakOff();
   }
 
-  #forget(answer: LongAnswer): void {
-    this.#open.delete(answer);
-    this.#due.delete(answer);
+  #remove(response: LongAnswer): void {
+    this.#open.delete(response);
+    this.#ready.delete(response);
   }
 
   #schedule(): void {
@@ -78,11 +78,11 @@ export class LongAnswers {
     this.#isScheduled = true;
     this.#defer(() => {
       this.#isScheduled = false;
-      const [answer] = this.#due;
-      if (answer === undefined) return;
-      this.#due.delete(answer);
-      answer.goOn();
-      if (this.#due.size > 0) this.#schedule();
+      const [response] = this.#ready;
+      if (response === undefined) return;
+      this.#ready.delete(response);
+      response.goOn();
+      if (this.#ready.size > 0) this.#schedule();
     });
   }
 }
@@ -94,19 +94,19 @@ export class LongAnswer {
   waitsSince: number | undefined;
   readonly #listing: Listing;
   readonly #text: ListingText;
-  readonly #first: string;
-  readonly #onChange: (isRead: boolean) => void;
+  readonly #firstChunk: string;
+  readonly #onChange: (isWritable: boolean) => void;
   #reader: WatchReader | undefined;
 
   constructor(
     listing: Listing,
     text: ListingText,
-    first: string,
-    onChange: (isRead: boolean) => void,
+    firstChunk: string,
+    onChange: (isWritable: boolean) => void,
   ) {
     this.#listing = listing;
     this.#text = text;
-    this.#first = first;
+    this.#firstChunk = firstChunk;
     this.#onChange = onChange;
     listing.hold(this.breakOff);
   }
@@ -117,48 +117,48 @@ export class LongAnswer {
       this.breakOff();
       return;
     }
-    reader.stream.on('drain', this.#onRead);
+    reader.stream.on('drain', this.#onDrain);
     reader.stream.on('close', this.breakOff);
     reader.begin(headers);
-    reader.write(Buffer.from(this.#first));
-    this.#goOnLater();
+    reader.write(Buffer.from(this.#firstChunk));
+    this.#reportWritability();
   }
 
   goOn(): void {
-    for (let left = piecesPerTurn; left > 0; left -= 1) {
-      const piece = this.#text.next(pieceLength);
+    for (let remaining = chunksPerIteration; remaining > 0; remaining -= 1) {
+      const chunk = this.#text.next(chunkLength);
       if (this.#text.isOver) {
         const reader = this.#reader;
-        this.#end();
-        reader?.end(Buffer.from(piece));
+        this.#finish();
+        reader?.end(Buffer.from(chunk));
         return;
       }
-      if (piece !== '') this.#reader?.write(Buffer.from(piece));
+      if (chunk !== '') this.#reader?.write(Buffer.from(chunk));
     }
-    this.#goOnLater();
+    this.#reportWritability();
   }
 
   /** Abandons the response, because the client has gone or the response was evicted. */
   readonly breakOff = (): void => {
     if (this.isOver) return;
     const reader = this.#reader;
-    this.#end();
+    this.#finish();
     reader?.destroy();
   };
 
   /** Under backpressure, the 'drain' event resumes the response later. */
-  #goOnLater(): void {
+  #reportWritability(): void {
     this.#onChange(this.#reader?.stream.writableNeedDrain === false);
   }
 
-  readonly #onRead = (): void => {
+  readonly #onDrain = (): void => {
     this.#onChange(true);
   };
 
-  #end(): void {
+  #finish(): void {
     this.isOver = true;
     this.#listing.end();
-    this.#reader?.stream.off('drain', this.#onRead);
+    this.#reader?.stream.off('drain', this.#onDrain);
     this.#reader?.stream.off('close', this.breakOff);
     this.#onChange(false);
   }

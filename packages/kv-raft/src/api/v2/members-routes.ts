@@ -27,34 +27,34 @@ export async function handleMembers(
   path: string,
 ): Promise<void> {
   const { method } = request;
-  const tail = path.slice('/v2/members'.length).replace(/^\//, '');
-  const changes = method === 'POST' || method === 'PUT' || method === 'DELETE';
-  if (changes && v3 !== undefined && !(await catchUp(backend, response))) return;
-  if (changes && !(await admitRoot(gate, request, response))) return;
+  const subpath = path.slice('/v2/members'.length).replace(/^\//, '');
+  const isChange = method === 'POST' || method === 'PUT' || method === 'DELETE';
+  if (isChange && v3 !== undefined && !(await catchUp(backend, response))) return;
+  if (isChange && !(await admitRoot(gate, request, response))) return;
   switch (method) {
     case 'GET':
-      answerGet(backend, response, tail);
+      handleGet(backend, response, subpath);
       break;
     case 'POST': {
       const urls = await readPeerUrls(backend, request, response);
       if (urls === undefined) return;
       const outcome = await backend.addMember(urls);
       if (outcome.ok) sendJson(response, backend, 201, `${renderMember(outcome.member)}\n`);
-      else sendRefusal(response, backend, outcome.refusal, '');
+      else sendRejection(response, backend, outcome.refusal, '');
       break;
     }
     case 'PUT': {
-      const id = readId(backend, response, tail);
+      const id = readId(backend, response, subpath);
       if (id === undefined) return;
       const urls = await readPeerUrls(backend, request, response);
       if (urls === undefined) return;
-      answerChange(response, backend, await backend.updateMember(id, urls), id, 'update');
+      sendChangeResult(response, backend, await backend.updateMember(id, urls), id, 'update');
       break;
     }
     case 'DELETE': {
-      const id = readId(backend, response, tail);
+      const id = readId(backend, response, subpath);
       if (id === undefined) return;
-      answerChange(response, backend, await backend.removeMember(id), id, 'remove');
+      sendChangeResult(response, backend, await backend.removeMember(id), id, 'remove');
       break;
     }
     default:
@@ -85,11 +85,11 @@ export function renderMember(member: Member): string {
   });
 }
 
-function answerGet(backend: Backend, response: ServerResponse, tail: string): void {
-  if (tail === '') {
+function handleGet(backend: Backend, response: ServerResponse, subpath: string): void {
+  if (subpath === '') {
     const members = backend.members().map(renderMember);
     sendJson(response, backend, 200, `{"members":[${members.join(',')}]}\n`);
-  } else if (tail === 'leader') {
+  } else if (subpath === 'leader') {
     const leader = backend.leader();
     if (leader === undefined) sendMessage(response, backend.clusterId, 503, 'During election');
     else sendJson(response, backend, 200, `${renderMember(leader)}\n`);
@@ -98,15 +98,15 @@ function answerGet(backend: Backend, response: ServerResponse, tail: string): vo
   }
 }
 
-function answerChange(
+function sendChangeResult(
   response: ServerResponse,
   backend: Backend,
   outcome: MemberOutcome,
-  asked: string,
+  memberId: string,
   change: 'update' | 'remove',
 ): void {
   if (!outcome.ok) {
-    sendRefusal(response, backend, outcome.refusal, asked, change);
+    sendRejection(response, backend, outcome.refusal, memberId, change);
     return;
   }
   response.writeHead(204, ['X-Etcd-Cluster-Id', backend.clusterId]);
@@ -134,7 +134,7 @@ async function readPeerUrls(
     return undefined;
   }
   try {
-    return readPeerUrlsField(parseJson(body.toString('utf8')));
+    return parsePeerUrlsField(parseJson(body.toString('utf8')));
   } catch (error) {
     sendMessage(response, backend.clusterId, 400, errorMessage(error));
     return undefined;
@@ -150,7 +150,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-function readPeerUrlsField(parsed: unknown): readonly string[] {
+function parsePeerUrlsField(parsed: unknown): readonly string[] {
   const peerURLs = goField(parsed, 'peerURLs') ?? [];
   if (!Array.isArray(peerURLs) || !peerURLs.every((url) => typeof url === 'string')) {
     throw new Error(
@@ -161,14 +161,14 @@ function readPeerUrlsField(parsed: unknown): readonly string[] {
   return peerURLs.map((url) => parseUrl(url.trim())).sort();
 }
 
-function sendRefusal(
+function sendRejection(
   response: ServerResponse,
   backend: Backend,
-  refusal: MemberRefusal,
-  asked: string,
+  rejection: MemberRefusal,
+  memberId: string,
   change?: 'update' | 'remove',
 ): void {
-  switch (refusal.kind) {
+  switch (rejection.kind) {
     case 'id-exists':
       sendMessage(response, backend.clusterId, 409, 'etcdserver: ID exists');
       break;
@@ -176,28 +176,28 @@ function sendRefusal(
       sendMessage(response, backend.clusterId, 409, 'etcdserver: peerURL exists');
       break;
     case 'not-found':
-      sendMessage(response, backend.clusterId, 404, `No such member: ${asked}`);
+      sendMessage(response, backend.clusterId, 404, `No such member: ${memberId}`);
       break;
     case 'removed':
       if (change === 'remove') {
-        sendMessage(response, backend.clusterId, 410, `Member permanently removed: ${asked}`);
+        sendMessage(response, backend.clusterId, 410, `Member permanently removed: ${memberId}`);
       } else {
-        sendMessage(response, backend.clusterId, 500, `Member permanently removed: ${asked}`);
+        sendMessage(response, backend.clusterId, 500, `Member permanently removed: ${memberId}`);
       }
       break;
     case 'learner':
       // Only v3 requests can be rejected for this reason.
-      sendMessage(response, backend.clusterId, 500, `learner: ${refusal.problem}`);
+      sendMessage(response, backend.clusterId, 500, `learner: ${rejection.problem}`);
       break;
     case 'unsafe':
     case 'unhealthy':
-      sendMessage(response, backend.clusterId, 500, refusal.reason);
+      sendMessage(response, backend.clusterId, 500, rejection.reason);
       break;
     case 'failed':
-      sendMessage(response, backend.clusterId, 500, failureText(refusal.failure));
+      sendMessage(response, backend.clusterId, 500, failureText(rejection.failure));
       break;
     default:
-      refusal satisfies never;
+      rejection satisfies never;
   }
 }
 

@@ -7,7 +7,7 @@ import { sendMethodNotAllowed, sendPlain, sendText } from './reply.js';
 import { answerVersion } from './status-routes.js';
 
 export function peerHttpHandler(backend: () => Backend, logger: Logger): RequestListener {
-  let complained = false;
+  let hasWarned = false;
   return (request, response) => {
     const path = (request.url ?? '/').split('?')[0];
     if (path === '/members') {
@@ -27,14 +27,14 @@ export function peerHttpHandler(backend: () => Backend, logger: Logger): Request
     } else if (path === '/version') {
       answerVersion(backend(), response);
     } else if (path?.startsWith('/raft') === true) {
-      if (!complained) {
+      if (!hasWarned) {
         logger.warn(
           'a real etcd member is trying to join this cluster: etcd and Corral can share ' +
             'discovery, proxies and clients, but cannot be members of the same cluster',
           { peer: request.socket.remoteAddress },
         );
       }
-      complained = true;
+      hasWarned = true;
       sendPlain(response, 412, 'this member does not support the peer protocol of etcd\n');
     } else {
       sendPlain(response, 404, '404 page not found\n');

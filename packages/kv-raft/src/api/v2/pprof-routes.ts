@@ -16,13 +16,13 @@ export type ProfilingOptions = {
   readonly commandLine: readonly string[];
 };
 
-const root = '/debug/pprof/';
+const pathPrefix = '/debug/pprof/';
 /** As in Go's net/http/pprof. */
 const profileSecondsDefault = 30;
 const profileSecondsMax = 300;
 const sampleMicroseconds = 1_000;
 
-const index = `/debug/pprof/
+const indexPage = `/debug/pprof/
 
 profile?seconds=30    CPU profile of that time (open as .cpuprofile in Chrome's developer tools)
 heap                  heap snapshot (.heapsnapshot); the server does not respond while it is taken
@@ -35,7 +35,7 @@ export class Profiling {
    * Only one profile or snapshot runs at a time: both slow the server down, and the process has a
    * single profiler.
    */
-  #busy = false;
+  #isBusy = false;
 
   constructor(options: ProfilingOptions) {
     this.#options = options;
@@ -53,18 +53,18 @@ export class Profiling {
       return;
     }
     if (!(await admitRoot(this.#options.gate, request, response))) return;
-    switch (path.slice(root.length)) {
+    switch (path.slice(pathPrefix.length)) {
       case '':
-        sendText(response, 200, ['Content-Type', plainType], index);
+        sendText(response, 200, ['Content-Type', plainType], indexPage);
         return;
       case 'cmdline':
         sendText(response, 200, ['Content-Type', plainType], this.#options.commandLine.join('\0'));
         return;
       case 'profile':
-        await this.#alone(response, () => this.#profile(response, query));
+        await this.#runExclusively(response, () => this.#profile(response, query));
         return;
       case 'heap':
-        await this.#alone(response, () => sendHeap(response));
+        await this.#runExclusively(response, () => sendHeap(response));
         return;
       default:
         sendPlain(
@@ -75,28 +75,28 @@ export class Profiling {
     }
   }
 
-  async #alone(response: ServerResponse, run: () => Promise<void>): Promise<void> {
-    if (this.#busy) {
+  async #runExclusively(response: ServerResponse, run: () => Promise<void>): Promise<void> {
+    if (this.#isBusy) {
       sendPlain(response, 500, 'Could not enable CPU profiling: cpu profiling already in use\n');
       return;
     }
-    this.#busy = true;
+    this.#isBusy = true;
     try {
       await run();
     } finally {
-      this.#busy = false;
+      this.#isBusy = false;
     }
   }
 
   async #profile(response: ServerResponse, query: string): Promise<void> {
-    const asked = new URLSearchParams(query).get('seconds') ?? String(profileSecondsDefault);
-    const seconds = /^\d{1,3}$/.test(asked) ? Number(asked) : 0;
+    const secondsParam = new URLSearchParams(query).get('seconds') ?? String(profileSecondsDefault);
+    const seconds = /^\d{1,3}$/.test(secondsParam) ? Number(secondsParam) : 0;
     if (seconds < 1 || seconds > profileSecondsMax) {
       sendPlain(response, 400, `seconds must be a number from 1 to ${profileSecondsMax}\n`);
       return;
     }
-    const gone = new AbortController();
-    response.once('close', () => gone.abort(new Error('the client disconnected')));
+    const disconnect = new AbortController();
+    response.once('close', () => disconnect.abort(new Error('the client disconnected')));
     const session = new Session();
     session.connect();
     try {
@@ -104,10 +104,10 @@ export class Profiling {
       await session.post('Profiler.setSamplingInterval', { interval: sampleMicroseconds });
       await session.post('Profiler.start');
       const { clock } = this.#options;
-      await clock.sleep(seconds * 1_000, { signal: gone.signal }).catch(() => undefined);
+      await clock.sleep(seconds * 1_000, { signal: disconnect.signal }).catch(() => undefined);
       const { profile } = await session.post('Profiler.stop');
-      if (gone.signal.aborted) return;
-      sendText(response, 200, download('profile.cpuprofile'), JSON.stringify(profile));
+      if (disconnect.signal.aborted) return;
+      sendText(response, 200, downloadHeaders('profile.cpuprofile'), JSON.stringify(profile));
     } finally {
       session.disconnect();
     }
@@ -115,13 +115,13 @@ export class Profiling {
 }
 
 async function sendHeap(response: ServerResponse): Promise<void> {
-  response.writeHead(200, download('heap.heapsnapshot'));
+  response.writeHead(200, downloadHeaders('heap.heapsnapshot'));
   // If the client disconnects, `pipeline` destroys both streams, and there is no one to report the
   // error to.
   await pipeline(getHeapSnapshot(), response).catch(() => undefined);
 }
 
-function download(name: string): string[] {
+function downloadHeaders(name: string): string[] {
   return [
     'Content-Type',
     'application/octet-stream',

@@ -9,8 +9,8 @@ export function renderEvent(
   { action, node, prevNode }: Pick<Event, 'action' | 'node' | 'prevNode'>,
   now: number,
 ): string {
-  const before = prevNode === undefined ? '' : `,"prevNode":${renderLeaf(prevNode, now)}`;
-  return `{"action":"${action}","node":${renderLeaf(node, now)}${before}}\n`;
+  const prevNodeField = prevNode === undefined ? '' : `,"prevNode":${renderLeaf(prevNode, now)}`;
+  return `{"action":"${action}","node":${renderLeaf(node, now)}${prevNodeField}}\n`;
 }
 
 /** A listing step that produces no text costs about as much time as rendering this many characters. */
@@ -21,9 +21,9 @@ export class ListingText {
   readonly #listing: Listing;
   readonly #now: number;
   /** For each open directory, whether a child has been rendered yet. */
-  readonly #open: boolean[] = [];
+  readonly #openDirs: boolean[] = [];
   #text = '{"action":"get","node":';
-  #isOver = false;
+  #isDone = false;
 
   /** `now` is in epoch milliseconds. */
   constructor(listing: Listing, now: number) {
@@ -32,7 +32,7 @@ export class ListingText {
   }
 
   get isOver(): boolean {
-    return this.#isOver;
+    return this.#isDone;
   }
 
   /**
@@ -40,45 +40,45 @@ export class ListingText {
    * if a single node is.
    */
   next(length: number): string {
-    for (let left = length; left > this.#text.length;) {
+    for (let budget = length; budget > this.#text.length;) {
       const part = this.#listing.next();
       if (part === undefined) {
-        this.#isOver = true;
+        this.#isDone = true;
         this.#text += '}\n';
         break;
       }
       if (typeof part === 'number') {
-        left -= part * charactersPerStep;
+        budget -= part * charactersPerStep;
         continue;
       }
-      const more = this.#textOf(part);
-      if (this.#text !== '' && this.#text.length + more.length > length) {
+      const partText = this.#renderPart(part);
+      if (this.#text !== '' && this.#text.length + partText.length > length) {
         const text = this.#text;
-        this.#text = more;
+        this.#text = partText;
         return text;
       }
-      this.#text += more;
+      this.#text += partText;
     }
     const text = this.#text;
     this.#text = '';
     return text;
   }
 
-  #textOf({ at, node }: ListingPart): string {
-    if (at === 'end') {
-      const tail = tailOf(node);
-      return `${this.#open.pop() === true ? ']' : ''}${tail === '' ? '' : `,${tail}`}}`;
+  #renderPart({ at: position, node }: ListingPart): string {
+    if (position === 'end') {
+      const tail = renderIndexFields(node);
+      return `${this.#openDirs.pop() === true ? ']' : ''}${tail === '' ? '' : `,${tail}`}}`;
     }
-    const last = this.#open.length - 1;
-    let before = '';
+    const last = this.#openDirs.length - 1;
+    let separator = '';
     if (last >= 0) {
-      before = this.#open[last] === true ? ',' : ',"nodes":[';
-      this.#open[last] = true;
+      separator = this.#openDirs[last] === true ? ',' : ',"nodes":[';
+      this.#openDirs[last] = true;
     }
-    if (at === 'leaf') return before + renderLeaf(node, this.#now);
+    if (position === 'leaf') return separator + renderLeaf(node, this.#now);
     // A directory always has at least one field before "nodes".
-    this.#open.push(false);
-    return `${before}{${headOf(node, this.#now)}`;
+    this.#openDirs.push(false);
+    return `${separator}{${renderLeadingFields(node, this.#now)}`;
   }
 }
 
@@ -89,13 +89,13 @@ export function trimKey(path: string): string {
 }
 
 function renderLeaf(node: NodeView, now: number): string {
-  const head = headOf(node, now);
-  const tail = tailOf(node);
+  const head = renderLeadingFields(node, now);
+  const tail = renderIndexFields(node);
   return `{${head}${head === '' || tail === '' ? '' : ','}${tail}}`;
 }
 
 /** Renders the fields that precede "nodes". A directory has at least one. */
-function headOf(node: NodeView, now: number): string {
+function renderLeadingFields(node: NodeView, now: number): string {
   const fields: string[] = [];
   // The root has no key, no indexes, and never a value.
   const key = node.key === keysPrefix ? '' : trimKey(node.key);
@@ -110,7 +110,7 @@ function headOf(node: NodeView, now: number): string {
   return fields.join(',');
 }
 
-function tailOf({ key, modifiedIndex, createdIndex }: NodeView): string {
+function renderIndexFields({ key, modifiedIndex, createdIndex }: NodeView): string {
   if (key === keysPrefix) return '';
   const fields: string[] = [];
   if (modifiedIndex !== 0) fields.push(`"modifiedIndex":${modifiedIndex}`);

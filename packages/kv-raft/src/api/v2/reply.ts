@@ -26,7 +26,7 @@ export type Answer = {
 };
 
 /** Messages for the error codes that the server produces. The store defines the others. */
-const ownMessages: Readonly<Record<number, string>> = {
+const serverErrorMessages: Readonly<Record<number, string>> = {
   110: 'The request requires user authentication',
   201: 'PrevValue is Required in POST form',
   202: 'The given TTL in POST form is not a number',
@@ -38,7 +38,7 @@ const ownMessages: Readonly<Record<number, string>> = {
   300: 'Raft Internal Error',
 };
 
-const statuses: Readonly<Record<number, number>> = {
+const statusByCode: Readonly<Record<number, number>> = {
   100: 404,
   101: 412,
   102: 403,
@@ -115,10 +115,10 @@ export function sendApiError(
 export function apiErrorAnswer(
   backend: Backend,
   error: ApiError,
-  status = error.status ?? statuses[error.code] ?? 400,
+  status = error.status ?? statusByCode[error.code] ?? 400,
 ): Answer {
   const { code, cause, index } = error;
-  const message = ownMessages[code] ?? storeMessage(code);
+  const message = serverErrorMessages[code] ?? storeMessage(code);
   const causeField = cause === '' ? '' : `"cause":${goString(cause)},`;
   const body = `{"errorCode":${code},"message":${goString(message)},${causeField}"index":${index}}\n`;
   const headers = [
@@ -132,8 +132,8 @@ export function apiErrorAnswer(
   return { status, headers, body };
 }
 
-export function send(response: ServerResponse, answer: Answer, headOnly = false): void {
-  sendText(response, answer.status, answer.headers, answer.body, headOnly);
+export function send(response: ServerResponse, buffered: Answer, headOnly = false): void {
+  sendText(response, buffered.status, buffered.headers, buffered.body, headOnly);
 }
 
 /** Like Go, uses chunked encoding for bodies over 2 KiB. */
@@ -152,24 +152,24 @@ export function sendText(
 
 /** Sends a plain text error. Like Go's http.Error, it disables content sniffing. */
 export function sendPlain(response: ServerResponse, status: number, text: string): void {
-  sendText(response, status, plainHeaders(), text);
+  sendText(response, status, plainErrorHeaders(), text);
 }
 
-function plainHeaders(): string[] {
+function plainErrorHeaders(): string[] {
   return ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff'];
 }
 
 export function failedAnswer(): Answer {
-  return { status: 500, headers: plainHeaders(), body: 'Internal Server Error\n' };
+  return { status: 500, headers: plainErrorHeaders(), body: 'Internal Server Error\n' };
 }
 
 /** `extraHeaders` is a flat list of names and values. */
 export function sendMethodNotAllowed(
   response: ServerResponse,
   allowed: string | undefined,
-  more: readonly string[] = [],
+  extraHeaders: readonly string[] = [],
 ): void {
-  const headers = ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff', ...more];
+  const headers = ['Content-Type', plainType, 'X-Content-Type-Options', 'nosniff', ...extraHeaders];
   if (allowed !== undefined) headers.push('Allow', allowed);
   sendText(response, 405, headers, 'Method Not Allowed\n');
 }

@@ -6,7 +6,7 @@ import { sendApiError, sendMessage } from './reply.js';
 import type { ApiError } from './reply.js';
 import type { RequestLimits } from '../../config/limits.js';
 
-export function isOver(value: number, limit: number): boolean {
+export function exceedsLimit(value: number, limit: number): boolean {
   return limit > 0 && value > limit;
 }
 
@@ -19,9 +19,9 @@ export function refuseHead(
 ): boolean {
   const { url = '', rawHeaders, method } = request;
   let error: ApiError | undefined;
-  if (isOver(url.length, limits.urlBytes)) {
+  if (exceedsLimit(url.length, limits.urlBytes)) {
     error = tooLarge(414, `the URL is longer than ${limits.urlBytes} bytes`);
-  } else if (isOver(rawHeaders.length / 2, limits.headers)) {
+  } else if (exceedsLimit(rawHeaders.length / 2, limits.headers)) {
     error = tooLarge(431, `there are more than ${limits.headers} headers`);
   }
   if (error === undefined) return false;

@@ -23,8 +23,8 @@ export type StatusOptions = {
   readonly v3?: V3Routes | undefined;
 };
 
-const healthLimitMs = 1_000;
-const json = ['Content-Type', 'application/json'];
+const healthTimeoutMs = 1_000;
+const jsonHeaders = ['Content-Type', 'application/json'];
 
 /** Returns false if `path` is not a status route. */
 export async function handleStatus(
@@ -37,49 +37,49 @@ export async function handleStatus(
   const { backend, v3 } = options;
   const health = v3?.health(path, query);
   if (health !== undefined) {
-    if (!allows(request, response, ['GET'])) return true;
-    const answer = await health;
-    if (path === '/health') sendHealth(options, response, answer);
-    else sendChecks(response, answer);
+    if (!requireMethod(request, response, ['GET'])) return true;
+    const healthResult = await health;
+    if (path === '/health') sendHealth(options, response, healthResult);
+    else sendChecks(response, healthResult);
     return true;
   }
   switch (path) {
     case '/v2/machines':
-      if (!allows(request, response, ['GET', 'HEAD'])) return true;
-      sendText(response, 200, ['Content-Type', plainType], machines(backend));
+      if (!requireMethod(request, response, ['GET', 'HEAD'])) return true;
+      sendText(response, 200, ['Content-Type', plainType], formatMachines(backend));
       return true;
     case '/v2/stats/self':
-      if (allows(request, response, ['GET']))
-        sendText(response, 200, [...json], selfStats(options));
+      if (requireMethod(request, response, ['GET']))
+        sendText(response, 200, [...jsonHeaders], renderSelfStats(options));
       return true;
     case '/v2/stats/leader':
-      if (allows(request, response, ['GET'])) answerLeaderStats(backend, response);
+      if (requireMethod(request, response, ['GET'])) handleLeaderStats(backend, response);
       return true;
     case '/v2/stats/store':
-      if (allows(request, response, ['GET'])) {
-        sendText(response, 200, [...json], goJson(backend.store.stats()));
+      if (requireMethod(request, response, ['GET'])) {
+        sendText(response, 200, [...jsonHeaders], goJson(backend.store.stats()));
       }
       return true;
     case '/version':
-      if (allows(request, response, ['GET'])) answerVersion(backend, response);
+      if (requireMethod(request, response, ['GET'])) answerVersion(backend, response);
       return true;
     case '/health':
-      if (allows(request, response, ['GET'])) await answerHealth(options, response);
+      if (requireMethod(request, response, ['GET'])) await handleHealth(options, response);
       return true;
     case '/debug/vars': {
-      if (!allows(request, response, ['GET'])) return true;
+      if (!requireMethod(request, response, ['GET'])) return true;
       const headers = ['Content-Type', 'application/json; charset=utf-8'];
-      sendText(response, 200, headers, await variables(options));
+      sendText(response, 200, headers, await renderDebugVars(options));
       return true;
     }
     case '/metrics': {
       const headers = ['Content-Type', 'text/plain; version=0.0.4'];
-      const more = v3?.metrics() ?? [];
-      sendText(response, 200, headers, await options.metrics.render(backend, more));
+      const v3Metrics = v3?.metrics() ?? [];
+      sendText(response, 200, headers, await options.metrics.render(backend, v3Metrics));
       return true;
     }
     case '/config/local/log':
-      await answerLogLevel(options, request, response);
+      await handleLogLevel(options, request, response);
       return true;
     default:
       return false;
@@ -92,15 +92,15 @@ export function answerVersion(backend: Backend, response: ServerResponse): void 
   const storage = cluster === undefined ? 'unknown' : storageVersion;
   // etcd 2 reports no storage version.
   const body = goJson(server.startsWith('2.') ? versions : { ...versions, storage });
-  sendText(response, 200, [...json], body);
+  sendText(response, 200, [...jsonHeaders], body);
 }
 
-function machines(backend: Backend): string {
+function formatMachines(backend: Backend): string {
   const urls = backend.members().flatMap((member) => member.clientUrls);
   return urls.sort().join(', ');
 }
 
-function allows(
+function requireMethod(
   request: IncomingMessage,
   response: ServerResponse,
   methods: readonly string[],
@@ -110,7 +110,7 @@ function allows(
   return false;
 }
 
-function selfStats({ backend, clock }: StatusOptions): string {
+function renderSelfStats({ backend, clock }: StatusOptions): string {
   const stats = backend.selfStats();
   const { leaderId, role } = backend.raft;
   const { leaderSince } = stats;
@@ -122,7 +122,7 @@ function selfStats({ backend, clock }: StatusOptions): string {
           uptime: goDuration(clock.wallTime() - leaderSince),
           startTime: renderTime(leaderSince),
         };
-  const rate = (value: number): number | undefined => (value === 0 ? undefined : value);
+  const omitZero = (value: number): number | undefined => (value === 0 ? undefined : value);
   return goJson({
     name: stats.name,
     id: stats.id,
@@ -131,15 +131,15 @@ function selfStats({ backend, clock }: StatusOptions): string {
     startTime: renderTime(stats.startTime),
     leaderInfo: info,
     recvAppendRequestCnt: stats.recvAppendRequestCnt,
-    recvPkgRate: rate(stats.recvPkgRate),
-    recvBandwidthRate: rate(stats.recvBandwidthRate),
+    recvPkgRate: omitZero(stats.recvPkgRate),
+    recvBandwidthRate: omitZero(stats.recvBandwidthRate),
     sendAppendRequestCnt: stats.sendAppendRequestCnt,
-    sendPkgRate: rate(stats.sendPkgRate),
-    sendBandwidthRate: rate(stats.sendBandwidthRate),
+    sendPkgRate: omitZero(stats.sendPkgRate),
+    sendBandwidthRate: omitZero(stats.sendBandwidthRate),
   });
 }
 
-function answerLeaderStats(backend: Backend, response: ServerResponse): void {
+function handleLeaderStats(backend: Backend, response: ServerResponse): void {
   if (backend.raft.role !== 'leader') {
     sendMessage(response, undefined, 403, 'not current leader');
     return;
@@ -151,20 +151,20 @@ function answerLeaderStats(backend: Backend, response: ServerResponse): void {
     leader: backend.memberId,
     followers: Object.fromEntries(followers) as Record<string, unknown>,
   });
-  sendText(response, 200, [...json], body);
+  sendText(response, 200, [...jsonHeaders], body);
 }
 
-async function answerHealth(options: StatusOptions, response: ServerResponse): Promise<void> {
+async function handleHealth(options: StatusOptions, response: ServerResponse): Promise<void> {
   const { backend, clock } = options;
-  const limit = new AbortController();
-  const late = clock
-    .sleep(healthLimitMs, { signal: limit.signal })
+  const timer = new AbortController();
+  const timeout = clock
+    .sleep(healthTimeoutMs, { signal: timer.signal })
     .then(() => false)
     .catch(() => false);
   // etcd serves no requests until the member is published, so the member is not healthy before then.
   const barrier = backend.readBarrier().then((outcome) => outcome.ok && backend.isPublished);
-  const healthy = await Promise.race([barrier, late]);
-  limit.abort();
+  const healthy = await Promise.race([barrier, timeout]);
+  timer.abort();
   sendHealth(options, response, { isHealthy: healthy, body: `{"health":"${healthy}"}` });
 }
 
@@ -183,7 +183,7 @@ function sendHealth(
   else sendPlain(response, 503, `${body}\n`);
 }
 
-async function variables({ backend, commandLine }: StatusOptions): Promise<string> {
+async function renderDebugVars({ backend, commandLine }: StatusOptions): Promise<string> {
   const lines = [
     `"cmdline": ${goJson(commandLine)}`,
     `"file_descriptor_limit": ${await fileDescriptorLimit()}`,
@@ -199,25 +199,25 @@ async function fileDescriptorLimit(): Promise<number> {
   return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);
 }
 
-async function answerLogLevel(
+async function handleLogLevel(
   { backend, gate }: StatusOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  if (!allows(request, response, ['PUT'])) return;
+  if (!requireMethod(request, response, ['PUT'])) return;
   if (!(await admitRoot(gate, request, response))) return;
   const body = await readBody(request, 64 * 1024);
-  const level = readLevel(body?.toString('utf8') ?? '');
+  const level = parseLevel(body?.toString('utf8') ?? '');
   if (level === undefined) {
     sendMessage(response, undefined, 400, 'Invalid json body');
     return;
   }
-  const known = levels.get(level.toUpperCase());
-  if (known === undefined) {
+  const logLevel = logLevels.get(level.toUpperCase());
+  if (logLevel === undefined) {
     sendMessage(response, undefined, 400, `Invalid log level ${level}`);
     return;
   }
-  backend.setLogLevel(known);
+  backend.setLogLevel(logLevel);
   response.writeHead(204);
   response.end();
 }
@@ -226,7 +226,7 @@ async function answerLogLevel(
  * Parses `{"Level":"…"}`. Returns '' if the field is missing, and undefined if Go's decoder would
  * reject the text.
  */
-function readLevel(text: string): string | undefined {
+function parseLevel(text: string): string | undefined {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
@@ -238,7 +238,7 @@ function readLevel(text: string): string | undefined {
   return typeof level === 'string' ? level : undefined;
 }
 
-const levels: ReadonlyMap<string, 'debug' | 'info' | 'warn' | 'error'> = new Map([
+const logLevels: ReadonlyMap<string, 'debug' | 'info' | 'warn' | 'error'> = new Map([
   ['CRITICAL', 'error'],
   ['ERROR', 'error'],
   ['WARNING', 'warn'],

@@ -11,26 +11,26 @@ export interface WatchReader {
   readonly stream: Writable;
   /** Sends the response head with status 200. */
   begin(headers: string[]): void;
-  write(piece: Buffer): void;
+  write(chunk: Buffer): void;
   /** Ends the response, optionally with a final chunk. */
-  end(piece?: Buffer): void;
+  end(chunk?: Buffer): void;
   /** Destroys the connection of a lagging client. */
   destroy(): void;
   /** Bytes that have been written but not yet flushed to the client. */
   readonly backlogBytes: number;
   /** Calls `callback`, possibly more than once, when the client disconnects or half-closes the connection. */
-  onGone(tell: () => void): void;
+  onGone(callback: () => void): void;
 }
 
-const watched = new WeakSet<ServerResponse>();
+const watchResponses = new WeakSet<ServerResponse>();
 
 /** Remains true after the watch has ended. */
 export function isWatch(response: ServerResponse): boolean {
-  return watched.has(response);
+  return watchResponses.has(response);
 }
 
 export function beginsWatch(response: ServerResponse): void {
-  watched.add(response);
+  watchResponses.add(response);
 }
 
 export class ResponseReader implements WatchReader {
@@ -51,12 +51,12 @@ export class ResponseReader implements WatchReader {
     this.#response.flushHeaders();
   }
 
-  write(piece: Buffer): void {
-    this.#response.write(piece);
+  write(chunk: Buffer): void {
+    this.#response.write(chunk);
   }
 
-  end(piece?: Buffer): void {
-    this.#response.end(piece);
+  end(chunk?: Buffer): void {
+    this.#response.end(chunk);
   }
 
   destroy(): void {
@@ -67,14 +67,14 @@ export class ResponseReader implements WatchReader {
     return this.#response.writableLength;
   }
 
-  onGone(tell: () => void): void {
-    onGone(this.#request, this.#response, tell);
+  onGone(callback: () => void): void {
+    onGone(this.#request, this.#response, callback);
   }
 }
 
-const chunkEnd = Buffer.from('\r\n');
-const lastChunk = Buffer.from('0\r\n\r\n');
-const lastPieces = new WeakMap<Buffer, Buffer>();
+const crlf = Buffer.from('\r\n');
+const terminator = Buffer.from('0\r\n\r\n');
+const finalChunkCache = new WeakMap<Buffer, Buffer>();
 
 /**
  * Writes directly to the socket, which takes 60% of the CPU time of a `ServerResponse`
@@ -83,7 +83,7 @@ const lastPieces = new WeakMap<Buffer, Buffer>();
 export class SocketReader implements WatchReader {
   readonly #socket: Socket;
   readonly #events: SocketReaderEvents;
-  #gone: (() => void) | undefined;
+  #onGone: (() => void) | undefined;
 
   constructor(socket: Socket, events: SocketReaderEvents) {
     this.#socket = socket;
@@ -98,13 +98,13 @@ export class SocketReader implements WatchReader {
     this.#socket.write(this.#events.headOf(headers), 'latin1');
   }
 
-  write(piece: Buffer): void {
-    this.#socket.write(chunkOf(piece));
+  write(chunk: Buffer): void {
+    this.#socket.write(frameChunk(chunk));
   }
 
-  end(piece?: Buffer): void {
+  end(chunk?: Buffer): void {
     if (this.#socket.destroyed) return;
-    this.#socket.write(piece === undefined ? lastChunk : lastPieceOf(piece));
+    this.#socket.write(chunk === undefined ? terminator : frameFinalChunk(chunk));
     this.#events.onEnd();
   }
 
@@ -116,13 +116,13 @@ export class SocketReader implements WatchReader {
     return this.#socket.writableLength;
   }
 
-  onGone(tell: () => void): void {
-    this.#gone = tell;
+  onGone(callback: () => void): void {
+    this.#onGone = callback;
   }
 
   /** Reports that the client has disconnected or half-closed the connection. */
   isOver(): void {
-    this.#gone?.();
+    this.#onGone?.();
   }
 }
 
@@ -132,16 +132,16 @@ export type SocketReaderEvents = {
   readonly onEnd: () => void;
 };
 
-function chunkOf(piece: Buffer): Buffer {
-  return Buffer.concat([Buffer.from(`${piece.length.toString(16)}\r\n`), piece, chunkEnd]);
+function frameChunk(chunk: Buffer): Buffer {
+  return Buffer.concat([Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, crlf]);
 }
 
 /** Caches the framed bytes, because thousands of watchers may wait for the same event. */
-function lastPieceOf(piece: Buffer): Buffer {
-  let bytes = lastPieces.get(piece);
+function frameFinalChunk(chunk: Buffer): Buffer {
+  let bytes = finalChunkCache.get(chunk);
   if (bytes === undefined) {
-    bytes = Buffer.concat([chunkOf(piece), lastChunk]);
-    lastPieces.set(piece, bytes);
+    bytes = Buffer.concat([frameChunk(chunk), terminator]);
+    finalChunkCache.set(chunk, bytes);
   }
   return bytes;
 }

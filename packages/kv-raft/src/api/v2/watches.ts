@@ -11,7 +11,7 @@ import { apiErrorAnswer, failureError, fromStoreError, stateHeaders } from './re
 import type { Answer } from './reply.js';
 import type { WatchReader } from './watch-reader.js';
 
-type Open = {
+type OpenWatch = {
   readonly reader: WatchReader;
   readonly stream: boolean;
   watcher: Watcher | undefined;
@@ -33,11 +33,11 @@ type Open = {
 };
 
 /** The number of watches that are served before yielding to the event loop. */
-const sliceSize = 256;
+const watchesPerSlice = 256;
 /** The approximate number of bytes that are written before yielding to the event loop. */
-const sliceBytes = 512 * 1024;
+const bytesPerSlice = 512 * 1024;
 /** The approximate maximum size of one write to a watch. */
-const pieceBytes = 128 * 1024;
+const chunkBytes = 128 * 1024;
 /** A streaming watch whose client lags by more than this is closed. The client can resume from its last index. */
 const backlogBytesMax = 4 * 1024 * 1024;
 
@@ -54,12 +54,12 @@ export type WatchesOptions = {
 
 export class Watches {
   readonly #options: WatchesOptions;
-  readonly #open = new Set<Open>();
+  readonly #open = new Set<OpenWatch>();
   readonly #defer: (run: () => void) => void;
   readonly #rendered = new WeakMap<Event, Buffer>();
   /** Watches with pending events, in round-robin order. */
-  readonly #due = new Set<Open>();
-  #draining = false;
+  readonly #ready = new Set<OpenWatch>();
+  #isFlushScheduled = false;
 
   constructor(options: WatchesOptions) {
     this.#options = options;
@@ -73,7 +73,7 @@ export class Watches {
     if (openMax > 0 && this.#open.size >= openMax) {
       return apiErrorAnswer(backend, failureError('E_RAFT_TOO_MANY_REQUESTS'), 503);
     }
-    const open: Open = {
+    const watch: OpenWatch = {
       reader,
       stream,
       watcher: undefined,
@@ -87,16 +87,16 @@ export class Watches {
     const headers = stateHeaders(backend, startIndex);
     const result = backend.store.watch(
       { path, recursive, stream, sinceIndex },
-      (event) => this.#deliver(open, event),
-      () => this.#deliver(open, undefined),
+      (event) => this.#deliver(watch, event),
+      () => this.#deliver(watch, undefined),
     );
     if (!result.ok) return apiErrorAnswer(backend, fromStoreError(result.error));
-    open.watcher = result.watcher;
-    open.past = open.pending.length;
-    this.#open.add(open);
+    watch.watcher = result.watcher;
+    watch.past = watch.pending.length;
+    this.#open.add(watch);
     onOpen();
     reader.begin(headers);
-    reader.onGone(() => this.#finish(open));
+    reader.onGone(() => this.#finish(watch));
     return undefined;
   }
 
@@ -109,87 +109,87 @@ export class Watches {
    * response means that nothing happened up to the index in its head.
    */
   close(): void {
-    this.#due.clear();
-    for (const open of [...this.#open]) {
-      while (!open.ended && open.pending.length > 0) this.#write(open);
-      this.#finish(open);
+    this.#ready.clear();
+    for (const watch of [...this.#open]) {
+      while (!watch.ended && watch.pending.length > 0) this.#write(watch);
+      this.#finish(watch);
     }
   }
 
-  #deliver(to: Open, event: Event | undefined): void {
-    to.pending.push(event);
-    if (to.watcher !== undefined && event !== undefined) to.newsBytes += bytesOf(event);
-    if (to.stream && to.newsBytes + to.reader.backlogBytes > backlogBytesMax) {
-      this.#end(to);
-      to.reader.destroy();
-    } else if (!to.waits) {
-      this.#dueSoon(to);
+  #deliver(watch: OpenWatch, event: Event | undefined): void {
+    watch.pending.push(event);
+    if (watch.watcher !== undefined && event !== undefined) watch.newsBytes += estimateBytes(event);
+    if (watch.stream && watch.newsBytes + watch.reader.backlogBytes > backlogBytesMax) {
+      this.#unregister(watch);
+      watch.reader.destroy();
+    } else if (!watch.waits) {
+      this.#scheduleFlush(watch);
     }
   }
 
-  #dueSoon(open: Open): void {
-    this.#due.add(open);
-    if (this.#draining) return;
-    this.#draining = true;
-    this.#defer(() => this.#drain());
+  #scheduleFlush(watch: OpenWatch): void {
+    this.#ready.add(watch);
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    this.#defer(() => this.#flushSlice());
   }
 
-  #drain(): void {
-    let served = 0;
+  #flushSlice(): void {
+    let servedCount = 0;
     let bytes = 0;
-    for (const open of this.#due) {
-      this.#due.delete(open);
-      bytes += this.#write(open);
-      if (open.pending.length > 0) this.#goOn(open);
-      served += 1;
-      if (served >= sliceSize || bytes >= sliceBytes) break;
+    for (const watch of this.#ready) {
+      this.#ready.delete(watch);
+      bytes += this.#write(watch);
+      if (watch.pending.length > 0) this.#requeue(watch);
+      servedCount += 1;
+      if (servedCount >= watchesPerSlice || bytes >= bytesPerSlice) break;
     }
-    if (this.#due.size > 0) this.#defer(() => this.#drain());
-    else this.#draining = false;
+    if (this.#ready.size > 0) this.#defer(() => this.#flushSlice());
+    else this.#isFlushScheduled = false;
   }
 
   /** Schedules the next write for a watch that still has pending events, waiting for 'drain' if necessary. */
-  #goOn(open: Open): void {
-    const { stream } = open.reader;
-    if (open.ended) return;
+  #requeue(watch: OpenWatch): void {
+    const { stream } = watch.reader;
+    if (watch.ended) return;
     if (!stream.writableNeedDrain) {
-      this.#due.add(open);
+      this.#ready.add(watch);
       return;
     }
-    open.waits = true;
+    watch.waits = true;
     stream.once('drain', () => {
-      open.waits = false;
-      this.#dueSoon(open);
+      watch.waits = false;
+      this.#scheduleFlush(watch);
     });
   }
 
   /** Returns the number of bytes written. */
-  #write(to: Open): number {
-    const { pending, reader, stream } = to;
-    if (to.ended) return 0;
+  #write(watch: OpenWatch): number {
+    const { pending, reader, stream } = watch;
+    if (watch.ended) return 0;
     const [next] = pending;
     if (!stream && next !== undefined) {
       const event = this.#render(next);
-      this.#end(to);
+      this.#unregister(watch);
       reader.end(event);
       return event.length;
     }
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let bytes = 0;
-    let told = 0;
-    for (; told < pending.length && bytes < pieceBytes; told += 1) {
-      const event = pending[told];
+    let sentCount = 0;
+    for (; sentCount < pending.length && bytes < chunkBytes; sentCount += 1) {
+      const event = pending[sentCount];
       if (event === undefined) break;
-      const piece = this.#render(event);
-      pieces.push(piece);
-      bytes += piece.length;
-      if (to.past > 0) to.past -= 1;
-      else to.newsBytes -= bytesOf(event);
+      const chunk = this.#render(event);
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (watch.past > 0) watch.past -= 1;
+      else watch.newsBytes -= estimateBytes(event);
     }
-    const [first] = pieces;
-    if (first !== undefined) reader.write(pieces.length === 1 ? first : Buffer.concat(pieces));
-    to.pending = pending.slice(told);
-    if (told < pending.length && pending[told] === undefined) this.#finish(to);
+    const [first] = chunks;
+    if (first !== undefined) reader.write(chunks.length === 1 ? first : Buffer.concat(chunks));
+    watch.pending = pending.slice(sentCount);
+    if (sentCount < pending.length && pending[sentCount] === undefined) this.#finish(watch);
     return bytes;
   }
 
@@ -202,21 +202,21 @@ export class Watches {
     return bytes;
   }
 
-  #finish(open: Open): void {
-    if (open.ended) return;
-    this.#end(open);
-    open.reader.end();
+  #finish(watch: OpenWatch): void {
+    if (watch.ended) return;
+    this.#unregister(watch);
+    watch.reader.end();
   }
 
-  #end(open: Open): void {
-    if (open.ended) return;
-    open.ended = true;
-    open.watcher?.close();
-    this.#open.delete(open);
+  #unregister(watch: OpenWatch): void {
+    if (watch.ended) return;
+    watch.ended = true;
+    watch.watcher?.close();
+    this.#open.delete(watch);
   }
 }
 
 /** Estimates the memory that a queued event occupies. */
-function bytesOf({ node, prevNode }: Event): number {
+function estimateBytes({ node, prevNode }: Event): number {
   return 200 + (node.value?.length ?? 0) + (prevNode?.value?.length ?? 0);
 }

@@ -10,12 +10,12 @@ import type { V3Member } from './calls/v3-member.js';
 import type { AutoCompaction } from '../../config/limits.js';
 
 const hourMs = 3_600_000;
-const revisionLookMs = 300_000;
+const revisionCheckIntervalMs = 300_000;
 
 /** Decides at each check whether to compact, and to which revision. */
 interface Schedule {
   readonly lookMs: number;
-  look(newest: number, mayCompact: boolean): number | undefined;
+  look(currentRevision: number, mayCompact: boolean): number | undefined;
   /** Called when the revision that `check` returned has been compacted. */
   done(): void;
 }
@@ -49,14 +49,14 @@ export class AutoCompactor {
   readonly #timer: { cancel(): void };
   #isCompacting = false;
 
-  constructor(history: History, wanted: AutoCompaction, clock: Clock, logger: Logger) {
+  constructor(history: History, config: AutoCompaction, clock: Clock, logger: Logger) {
     this.#history = history;
     this.#logger = logger;
     this.#schedule =
-      wanted.mode === 'periodic'
-        ? new PeriodicSchedule(wanted.periodMs, clock, history.revision)
-        : new RevisionSchedule(wanted.revisions);
-    this.#timer = clock.every(this.#schedule.lookMs, () => void this.#look(), {
+      config.mode === 'periodic'
+        ? new PeriodicSchedule(config.periodMs, clock, history.revision)
+        : new RevisionSchedule(config.revisions);
+    this.#timer = clock.every(this.#schedule.lookMs, () => void this.#check(), {
       background: true,
     });
   }
@@ -65,7 +65,7 @@ export class AutoCompactor {
     this.#timer.cancel();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const history = this.#history;
     const mayCompact = history.isLed && !this.#isCompacting;
     const revision = this.#schedule.look(history.revision, mayCompact);
@@ -88,56 +88,56 @@ export class AutoCompactor {
 class PeriodicSchedule implements Schedule {
   readonly lookMs: number;
   readonly #clock: Clock;
-  readonly #shortMs: number;
-  readonly #keptMax: number;
+  readonly #compactIntervalMs: number;
+  readonly #samplesMax: number;
   /** The revision at each recent check. The first sample is one period old. */
   readonly #revisions: number[];
   /** Time between compactions. The first one waits for a full period. */
   #waitMs: number;
-  #doneAt: number;
+  #lastCompactedAt: number;
 
-  constructor(periodMs: number, clock: Clock, newest: number) {
+  constructor(periodMs: number, clock: Clock, currentRevision: number) {
     this.#clock = clock;
-    this.#shortMs = Math.min(periodMs, hourMs);
-    this.lookMs = this.#shortMs / 10;
-    this.#keptMax = Math.floor(periodMs / this.lookMs) + 1;
-    this.#revisions = [newest];
+    this.#compactIntervalMs = Math.min(periodMs, hourMs);
+    this.lookMs = this.#compactIntervalMs / 10;
+    this.#samplesMax = Math.floor(periodMs / this.lookMs) + 1;
+    this.#revisions = [currentRevision];
     this.#waitMs = periodMs;
-    this.#doneAt = clock.now();
+    this.#lastCompactedAt = clock.now();
   }
 
-  look(newest: number, mayCompact: boolean): number | undefined {
+  look(currentRevision: number, mayCompact: boolean): number | undefined {
     const [oldest] = this.#revisions;
-    const isDue = mayCompact && this.#clock.now() - this.#doneAt >= this.#waitMs;
-    if (isDue) this.#waitMs = this.#shortMs;
-    this.#revisions.push(newest);
-    if (this.#revisions.length > this.#keptMax) this.#revisions.shift();
+    const isDue = mayCompact && this.#clock.now() - this.#lastCompactedAt >= this.#waitMs;
+    if (isDue) this.#waitMs = this.#compactIntervalMs;
+    this.#revisions.push(currentRevision);
+    if (this.#revisions.length > this.#samplesMax) this.#revisions.shift();
     return isDue ? oldest : undefined;
   }
 
   done(): void {
-    this.#doneAt = this.#clock.now();
+    this.#lastCompactedAt = this.#clock.now();
   }
 }
 
 class RevisionSchedule implements Schedule {
-  readonly lookMs = revisionLookMs;
-  readonly #kept: number;
-  #asked = 0;
-  #last = 0;
+  readonly lookMs = revisionCheckIntervalMs;
+  readonly #retention: number;
+  #requestedRevision = 0;
+  #compactedRevision = 0;
 
-  constructor(kept: number) {
-    this.#kept = kept;
+  constructor(retention: number) {
+    this.#retention = retention;
   }
 
-  look(newest: number, mayCompact: boolean): number | undefined {
-    const revision = newest - this.#kept;
-    if (!mayCompact || revision <= 0 || revision === this.#last) return undefined;
-    this.#asked = revision;
+  look(currentRevision: number, mayCompact: boolean): number | undefined {
+    const revision = currentRevision - this.#retention;
+    if (!mayCompact || revision <= 0 || revision === this.#compactedRevision) return undefined;
+    this.#requestedRevision = revision;
     return revision;
   }
 
   done(): void {
-    this.#last = this.#asked;
+    this.#compactedRevision = this.#requestedRevision;
   }
 }

@@ -27,15 +27,15 @@ const codeNames: Readonly<Record<number, string>> = {
 };
 const typeNames = { none: 'unary', server: 'server_stream', both: 'bidi_stream' } as const;
 /** Prometheus's default histogram buckets, in seconds. */
-const bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+const bucketBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-type Requests = { unary: number; stream: number };
+type RequestCounts = { unary: number; stream: number };
 /** The label for clients that send no API version. */
-const unknown = 'unknown';
+const unknownVersion = 'unknown';
 /** Bounds the label's cardinality, because clients can send any version. Further versions count as unknown. */
 const versionsMax = 100;
 
-const streamsOf: ReadonlyMap<string, keyof typeof typeNames> = new Map(
+const streamingByPath: ReadonlyMap<string, keyof typeof typeNames> = new Map(
   Object.values(rpcs).map(({ path, streams }) => [path, streams]),
 );
 
@@ -47,8 +47,10 @@ export class CallMetrics {
   readonly #bytesReceived = new Counter('etcd_network_client_grpc_received_bytes_total').fromZero();
   readonly #bytesSent = new Counter('etcd_network_client_grpc_sent_bytes_total').fromZero();
   /** Keyed by the client-api-version metadata, which etcd's own clients send. */
-  readonly #requests = new Map<string, Requests>([[unknown, { unary: 0, stream: 0 }]]);
-  readonly #durations = new Durations(bounds, 'grpc_server_handling_seconds');
+  readonly #requestsByVersion = new Map<string, RequestCounts>([
+    [unknownVersion, { unary: 0, stream: 0 }],
+  ]);
+  readonly #durations = new Durations(bucketBounds, 'grpc_server_handling_seconds');
   /** Defined only if durations are recorded. */
   readonly #clock: Clock | undefined;
   readonly #observers = new Map<string, CallObserver>();
@@ -65,20 +67,22 @@ export class CallMetrics {
 
   /** Starts observing a call. JSON calls pass no `metadata`, so their version is unknown. */
   readonly observe = (path: string, metadata?: Pick<Metadata, 'get'>): CallObserver => {
-    const labels = this.#labelsOf(path);
-    const requests = this.#requestsOf(metadata?.get('client-api-version') ?? unknown);
-    if ((streamsOf.get(path) ?? 'none') === 'none') requests.unary += 1;
+    const labels = this.#getLabels(path);
+    const requests = this.#getRequestCounts(metadata?.get('client-api-version') ?? unknownVersion);
+    if ((streamingByPath.get(path) ?? 'none') === 'none') requests.unary += 1;
     else requests.stream += 1;
     this.#started.add(labels);
     const clock = this.#clock;
     if (clock !== undefined) {
-      const begun = clock.now();
-      return this.#observer(labels, () => this.#durations.add(clock.now() - begun, labels));
+      const startedAt = clock.now();
+      return this.#createObserver(labels, () =>
+        this.#durations.add(clock.now() - startedAt, labels),
+      );
     }
     // Without durations, all calls of a method can share one observer.
     let observer = this.#observers.get(path);
     if (observer === undefined) {
-      observer = this.#observer(labels);
+      observer = this.#createObserver(labels);
       this.#observers.set(path, observer);
     }
     return observer;
@@ -94,16 +98,17 @@ export class CallMetrics {
       this.#bytesSent,
       ...(this.#clock === undefined ? [] : [this.#durations]),
     ]
-      .flatMap((one) => one.render())
+      .flatMap((metric) => metric.render())
       .concat(this.#renderRequests());
   }
 
-  #observer(labels: string, onEnded?: () => void): CallObserver {
-    const handled = new Map<number, string>();
-    const labelsWith = (code: number): string => {
-      const known = handled.get(code) ?? `grpc_code="${codeNames[code] ?? 'Unknown'}",${labels}`;
-      handled.set(code, known);
-      return known;
+  #createObserver(labels: string, onEnded?: () => void): CallObserver {
+    const labelsByCode = new Map<number, string>();
+    const labelsForCode = (code: number): string => {
+      const codeLabels =
+        labelsByCode.get(code) ?? `grpc_code="${codeNames[code] ?? 'Unknown'}",${labels}`;
+      labelsByCode.set(code, codeLabels);
+      return codeLabels;
     };
     return {
       received: (bytes) => {
@@ -115,37 +120,37 @@ export class CallMetrics {
         this.#bytesSent.add('', bytes);
       },
       ended: (code) => {
-        this.#handled.add(labelsWith(code));
+        this.#handled.add(labelsForCode(code));
         onEnded?.();
       },
     };
   }
 
-  #requestsOf(version: string): Requests {
-    let requests = this.#requests.get(version);
+  #getRequestCounts(version: string): RequestCounts {
+    let requests = this.#requestsByVersion.get(version);
     if (requests !== undefined) return requests;
     // The recursion ends, because the entry for `unknownVersion` always exists.
-    if (this.#requests.size >= versionsMax) return this.#requestsOf(unknown);
+    if (this.#requestsByVersion.size >= versionsMax) return this.#getRequestCounts(unknownVersion);
     requests = { unary: 0, stream: 0 };
-    this.#requests.set(version, requests);
+    this.#requestsByVersion.set(version, requests);
     return requests;
   }
 
   #renderRequests(): string[] {
-    const samples = [...this.#requests].flatMap(([version, { unary, stream }]) =>
+    const samples = [...this.#requestsByVersion].flatMap(([version, { unary, stream }]) =>
       Object.entries({ unary, stream }).flatMap(([type, count]) => {
-        const labels = `client_api_version="${escaped(version)}",type="${type}"`;
+        const labels = `client_api_version="${escapeLabelValue(version)}",type="${type}"`;
         return count === 0 ? [] : [[labels, count] as const];
       }),
     );
     return renderFamily('etcd_server_client_requests_total', 'counter', samples);
   }
 
-  #labelsOf(path: string): string {
+  #getLabels(path: string): string {
     let labels = this.#labels.get(path);
     if (labels === undefined) {
       const [, service = '', method = ''] = path.split('/');
-      const type = typeNames[streamsOf.get(path) ?? 'none'];
+      const type = typeNames[streamingByPath.get(path) ?? 'none'];
       labels = `grpc_method="${method}",grpc_service="${service}",grpc_type="${type}"`;
       this.#labels.set(path, labels);
     }
@@ -153,6 +158,6 @@ export class CallMetrics {
   }
 }
 
-function escaped(text: string): string {
+function escapeLabelValue(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

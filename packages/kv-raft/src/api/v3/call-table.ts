@@ -19,7 +19,7 @@ import { electionCalls, lockCalls } from './locks/queue-calls.js';
 import { Queue } from './locks/queue.js';
 import type { QueueParts } from './locks/queue.js';
 
-export type CallParts = {
+export type CallDependencies = {
   readonly member: V3Member;
   readonly watches: Watches;
   readonly keeper: LeaseKeeper;
@@ -29,37 +29,40 @@ export type CallParts = {
   readonly electionMs: number;
 };
 
-export function callTable(parts: CallParts): Calls {
-  const { member, watches, keeper, prng, electionMs } = parts;
+export function callTable(dependencies: CallDependencies): Calls {
+  const { member, watches, keeper: leaseManager, prng, electionMs } = dependencies;
   const kv = kvCalls(member);
   const leases = leaseCalls(member, {
     prng,
     ttlMin: Math.ceil((1.5 * electionMs) / 1000),
-    catchUp: () => keeper.catchUp(),
+    catchUp: () => leaseManager.catchUp(),
   });
-  const ofQueues = { member, kv, leases, watches };
+  const queueDependencies = { member, kv, leases, watches };
   return {
-    unary: unaryCalls(parts, ofQueues),
+    unary: unaryCalls(dependencies, queueDependencies),
     streams: {
       watch: (client, caller) => watches.open(client, caller),
-      leaseKeepAlive: keepAliveCall(member, keeper),
+      leaseKeepAlive: keepAliveCall(member, leaseManager),
       snapshot(client, caller) {
         member.callers.demandRoot(caller);
         return new SnapshotStream(member, client);
       },
-      observe: (client, caller) => new ObserveStream(ofQueues, client, caller),
+      observe: (client, caller) => new ObserveStream(queueDependencies, client, caller),
     },
   };
 }
 
-function unaryCalls({ passwords, webTokens }: CallParts, ofQueues: QueueParts): Calls['unary'] {
-  const { member, kv, leases } = ofQueues;
+function unaryCalls(
+  { passwords, webTokens }: CallDependencies,
+  queueDependencies: QueueParts,
+): Calls['unary'] {
+  const { member, kv, leases } = queueDependencies;
   const cluster = clusterCalls(member);
   const maintenance = maintenanceCalls(member);
   const auth = authCalls(member, passwords, webTokens);
-  const queue = new Queue(ofQueues);
-  const locks = lockCalls(ofQueues, queue);
-  const elections = electionCalls(ofQueues, queue);
+  const queue = new Queue(queueDependencies);
+  const locks = lockCalls(queueDependencies, queue);
+  const elections = electionCalls(queueDependencies, queue);
   return {
     range: kv.range,
     put: kv.put,

@@ -29,7 +29,7 @@ type AnyStream = StreamCall<object, object>;
 type OnError = (error: unknown, path: string) => void;
 
 /** Allows for JSON with base64 being larger than the protobuf message. */
-const textFactor = 2;
+const jsonOverheadFactor = 2;
 
 export type Gateway = (
   request: IncomingMessage,
@@ -48,7 +48,7 @@ export function makeGateway(
   bytesMax: number,
   observe?: (path: string) => CallObserver,
 ): Gateway {
-  const failureOf = (error: unknown, path: string): Failure => {
+  const toFailure = (error: unknown, path: string): Failure => {
     if (error instanceof GrpcError || error instanceof JsonError) return error;
     onError(error, path);
     return { code: grpcStatus.internal, message: 'internal error' };
@@ -70,8 +70,8 @@ export function makeGateway(
       | undefined;
     const observer = observe?.(rpc.path);
     let code: number = grpcStatus.ok;
-    const failed = (error: unknown): Failure => {
-      const failure = failureOf(error, path);
+    const recordFailure = (error: unknown): Failure => {
+      const failure = toFailure(error, path);
       code = failure.code;
       return failure;
     };
@@ -81,35 +81,43 @@ export function makeGateway(
     try {
       if (stream !== undefined) {
         const open: AnyStream = (client, caller) => admission.open(name, stream, client, caller);
-        const takesMany = rpc.streams === 'both';
-        const only = takesMany ? undefined : readJson(rpc.request, await bodyOf(request, bytesMax));
-        serveStream(request, response, { rpc, open, only, bodies, bytesMax }, failed);
+        const isClientStreaming = rpc.streams === 'both';
+        const singleRequest = isClientStreaming
+          ? undefined
+          : readJson(rpc.request, await readBody(request, bytesMax));
+        serveStream(
+          request,
+          response,
+          { rpc, open, only: singleRequest, bodies, bytesMax },
+          recordFailure,
+        );
         return;
       }
-      const message = readJson(rpc.request, await bodyOf(request, bytesMax));
+      const message = readJson(rpc.request, await readBody(request, bytesMax));
       const bytes = rpc.request.encode(message);
       if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
-      const caller = callerOf(request);
-      const answering = admission.call(name, unary, message, bytes, caller);
+      const caller = toCaller(request);
+      const result = admission.call(name, unary, message, bytes, caller);
       onGone(request, response, () => {
         // Only calls that block on other clients can be canceled.
         if (response.writableFinished || caller.onCancel === undefined) return;
         caller.onCancel();
         response.destroy();
       });
-      await bodies.answer(response, rpc.response, await answering);
+      await bodies.answer(response, rpc.response, await result);
     } catch (error) {
-      const failure = failed(error);
+      const failure = recordFailure(error);
       if (response.headersSent) response.destroy();
       else sendFailure(response, failure);
     }
   };
   return async (request, response, path) => {
     if (!asksForWebSocket(request)) return gateway(request, response, path);
-    const call: RequestListener = (post, answer) => void gateway(post, answer, path);
+    const call: RequestListener = (postRequest, postResponse) =>
+      void gateway(postRequest, postResponse, path);
     const name = rpcOfGatewayPath.get(path);
-    const takesOne = name !== undefined && rpcs[name].streams !== 'both';
-    serveWebSocket(request, response, call, takesOne);
+    const isSingleRequest = name !== undefined && rpcs[name].streams !== 'both';
+    serveWebSocket(request, response, call, isSingleRequest);
   };
 }
 
@@ -122,7 +130,7 @@ export function turnAway(response: ServerResponse, path: string): boolean {
 }
 
 /** Maps HTTP headers to gRPC metadata. */
-function callerOf({ headers, socket }: IncomingMessage): Caller {
+function toCaller({ headers, socket }: IncomingMessage): Caller {
   const get = (name: string): string | undefined => {
     const value = headers[`grpc-metadata-${name}`];
     if (value === undefined) return name === 'authorization' ? headers.authorization : undefined;
@@ -131,12 +139,12 @@ function callerOf({ headers, socket }: IncomingMessage): Caller {
   return { metadata: { get }, socket, isJson: true, onCancel: undefined };
 }
 
-async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
+async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > bytesMax * textFactor) {
+    if (bytes > bytesMax * jsonOverheadFactor) {
       throw tooLarge(Number(request.headers['content-length'] ?? bytes), bytesMax);
     }
     chunks.push(chunk);
@@ -160,7 +168,7 @@ function serveStream(
   {
     rpc,
     open,
-    only,
+    only: singleRequest,
     bodies,
     bytesMax,
   }: {
@@ -171,44 +179,47 @@ function serveStream(
     readonly bodies: JsonBodies;
     readonly bytesMax: number;
   },
-  failureOf: (error: unknown) => Failure,
+  toFailure: (error: unknown) => Failure,
 ): void {
-  const answers = new JsonStream(response, rpc.response, bodies, failureOf, () => stream.goOn?.());
-  const stream = open(answers, callerOf(request));
-  const messages = readJsonMessages(rpc.request);
-  let heldBytes = 0;
-  let isOver = false;
-  const attempt = (run: () => void): void => {
-    if (response.writableEnded || isOver) return;
+  const responses = new JsonStream(response, rpc.response, bodies, toFailure, () =>
+    stream.goOn?.(),
+  );
+  const stream = open(responses, toCaller(request));
+  const parser = readJsonMessages(rpc.request);
+  let partialMessageBytes = 0;
+  let isInputEnded = false;
+  const guard = (run: () => void): void => {
+    if (response.writableEnded || isInputEnded) return;
     try {
       run();
     } catch (error) {
       if (error instanceof JsonError) {
-        isOver = true;
+        isInputEnded = true;
         stream.halfClosed?.();
         return;
       }
-      answers.fail(error);
+      responses.fail(error);
       stream.closed?.();
     }
   };
-  if (only !== undefined) {
-    attempt(() => {
-      stream.take(only);
+  if (singleRequest !== undefined) {
+    guard(() => {
+      stream.take(singleRequest);
       stream.halfClosed?.();
     });
   }
   request.on('data', (chunk: Buffer) => {
-    attempt(() => {
-      const whole = messages.push(chunk);
-      heldBytes = whole.length > 0 ? 0 : heldBytes + chunk.length;
-      if (heldBytes > bytesMax * textFactor) throw tooLarge(heldBytes, bytesMax);
-      for (const message of whole) stream.take(message);
+    guard(() => {
+      const completeMessages = parser.push(chunk);
+      partialMessageBytes = completeMessages.length > 0 ? 0 : partialMessageBytes + chunk.length;
+      if (partialMessageBytes > bytesMax * jsonOverheadFactor)
+        throw tooLarge(partialMessageBytes, bytesMax);
+      for (const message of completeMessages) stream.take(message);
     });
   });
   request.on('end', () => {
-    attempt(() => {
-      messages.end();
+    guard(() => {
+      parser.end();
       stream.halfClosed?.();
     });
   });

@@ -8,16 +8,16 @@ import type { Watches } from './calls/watches.js';
 const checkRequest = new MessageType('HealthCheckRequest', { service: text(1) });
 const checkResponse = new MessageType('HealthCheckResponse', { status: uint(1) });
 /** An entry of the protobuf map `statuses`. */
-const namedStatus = new MessageType('StatusesEntry', {
+const statusesEntry = new MessageType('StatusesEntry', {
   service: text(1),
   health: inner(2, () => checkResponse),
 });
 const listResponse = new MessageType('HealthListResponse', {
-  statuses: list(inner(1, () => namedStatus)),
+  statuses: list(inner(1, () => statusesEntry)),
 });
 const status = { serving: 1, serviceUnknown: 3 };
 
-function isKnown(request: Buffer): boolean {
+function isKnownService(request: Buffer): boolean {
   return checkRequest.decode(request).service === '';
 }
 
@@ -31,7 +31,7 @@ export function healthMethods(join: Watches['join']): Map<string, Method> {
       '/grpc.health.v1.Health/Check',
       {
         unary(request) {
-          if (!isKnown(request)) throw new GrpcError(grpcStatus.notFound, 'unknown service');
+          if (!isKnownService(request)) throw new GrpcError(grpcStatus.notFound, 'unknown service');
           return checkResponse.encode({ status: status.serving });
         },
       },
@@ -50,7 +50,7 @@ export function healthMethods(join: Watches['join']): Map<string, Method> {
           call.onMessage = (request) => {
             const { serving, serviceUnknown } = status;
             call.send(
-              checkResponse.encode({ status: isKnown(request) ? serving : serviceUnknown }),
+              checkResponse.encode({ status: isKnownService(request) ? serving : serviceUnknown }),
             );
           };
           call.onCancel = join({ fail: ({ code, message }) => call.fail(code, message) });

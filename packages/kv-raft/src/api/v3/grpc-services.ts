@@ -13,9 +13,9 @@ type AnyRpc = Rpc<object, object>;
 // Message types are erased here. At run time, a call uses the ones that `rpcs` lists under its name.
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
-type Named<Call> = [RpcName, Call][];
+type NamedCalls<Call> = [RpcName, Call][];
 
-export type ServiceParts = {
+export type ServiceDependencies = {
   readonly calls: Calls;
   readonly admission: Admission;
   readonly encoder: MessageEncoder;
@@ -23,32 +23,32 @@ export type ServiceParts = {
 };
 
 /** `extraServices` are methods that are not part of etcd's API. */
-export function grpcServices(parts: ServiceParts, own: Services): Services {
-  const services = new Map<string, Method>(own);
-  for (const [name, call] of Object.entries(parts.calls.unary) as Named<AnyUnary>) {
-    services.set(rpcs[name].path, unaryMethod(name, call, parts));
+export function grpcServices(dependencies: ServiceDependencies, extraServices: Services): Services {
+  const services = new Map<string, Method>(extraServices);
+  for (const [name, call] of Object.entries(dependencies.calls.unary) as NamedCalls<AnyUnary>) {
+    services.set(rpcs[name].path, unaryMethod(name, call, dependencies));
   }
-  for (const [name, open] of Object.entries(parts.calls.streams) as Named<AnyStream>) {
-    services.set(rpcs[name].path, streamMethod(name, open, parts));
+  for (const [name, open] of Object.entries(dependencies.calls.streams) as NamedCalls<AnyStream>) {
+    services.set(rpcs[name].path, streamMethod(name, open, dependencies));
   }
   return services;
 }
 
-const nothingAsked =
+const noRequestMessage =
   'cardinality violation: received no request message from non-client-streaming RPC';
 
 function unaryMethod(
   name: RpcName,
   call: AnyUnary,
-  { admission, encoder }: ServiceParts,
+  { admission, encoder }: ServiceDependencies,
 ): UnaryMethod {
   const { request, response }: AnyRpc = rpcs[name];
   return {
     unary(bytes, context) {
-      const asked = decoded(request, bytes, 'grpc: error unmarshalling request');
-      const answer = admission.call(name, call, asked, bytes, context);
-      if (!(answer instanceof Promise)) return encoder.encode(response, answer, context);
-      return answer.then((late) => encoder.encode(response, late, context));
+      const message = decodeRequest(request, bytes, 'grpc: error unmarshalling request');
+      const result = admission.call(name, call, message, bytes, context);
+      if (!(result instanceof Promise)) return encoder.encode(response, result, context);
+      return result.then((resolved) => encoder.encode(response, resolved, context));
     },
   };
 }
@@ -56,7 +56,7 @@ function unaryMethod(
 function streamMethod(
   name: RpcName,
   open: AnyStream,
-  { admission, encoder, onError }: ServiceParts,
+  { admission, encoder, onError }: ServiceDependencies,
 ): StreamMethod {
   const rpc: AnyRpc = rpcs[name];
   const { path, request, streams } = rpc;
@@ -72,10 +72,10 @@ function streamMethod(
         onError(error, path);
         call.fail(grpcStatus.internal, 'internal error');
       };
-      const goOn = (): void => stream.goOn?.();
+      const resume = (): void => stream.goOn?.();
       const outbox = new Outbox<object>(
         (response) => whenDone(encode(response), (message) => call.send(message)),
-        goOn,
+        resume,
         fail,
       );
       const client = {
@@ -84,17 +84,19 @@ function streamMethod(
         fail,
       };
       const stream = admission.open(name, open, client, call);
-      let isAsked = false;
+      let hasRequest = false;
       call.onMessage = (bytes) => {
-        isAsked = true;
-        stream.take(decoded(request, bytes, 'grpc: failed to unmarshal the received message'));
+        hasRequest = true;
+        stream.take(
+          decodeRequest(request, bytes, 'grpc: failed to unmarshal the received message'),
+        );
       };
       call.onDrain = () => {
-        if (!outbox.isBusy) goOn();
+        if (!outbox.isBusy) resume();
       };
       call.onHalfClose = () => {
-        if (isAsked || streams === 'both') stream.halfClosed?.();
-        else fail(new GrpcError(grpcStatus.internal, nothingAsked));
+        if (hasRequest || streams === 'both') stream.halfClosed?.();
+        else fail(new GrpcError(grpcStatus.internal, noRequestMessage));
       };
       call.onCancel = () => stream.closed?.();
     },
@@ -102,11 +104,11 @@ function streamMethod(
 }
 
 /** `errorPrefix` is the start of etcd's error message, which differs between unary calls and streams. */
-function decoded(request: AnyRpc['request'], bytes: Buffer, words: string): object {
+function decodeRequest(request: AnyRpc['request'], bytes: Buffer, errorPrefix: string): object {
   try {
     return request.decode(bytes);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    throw new GrpcError(grpcStatus.internal, `${words}: ${error.reason}`);
+    throw new GrpcError(grpcStatus.internal, `${errorPrefix}: ${error.reason}`);
   }
 }

@@ -10,10 +10,10 @@ type Check = () => Promise<void> | void;
 export class Health {
   readonly #member: V3Member;
   /** Checks by path, then by name. */
-  readonly #lists: ReadonlyMap<string, ReadonlyMap<string, Check>>;
+  readonly #checksByPath: ReadonlyMap<string, ReadonlyMap<string, Check>>;
   readonly #runs = new Counter('etcd_server_healthchecks_total');
   /** The latest result of each check by its labels: 1 if it passed, otherwise 0. */
-  readonly #last = new Map<string, number>();
+  readonly #lastResults = new Map<string, number>();
 
   constructor(member: V3Member) {
     this.#member = member;
@@ -22,10 +22,10 @@ export class Health {
     const noCorruption = (): void => {
       if (member.machine.alarms.has(alarmKind.corrupt)) throw new Error('alarm activated: CORRUPT');
     };
-    const votes = (): void => {
+    const isVoter = (): void => {
       if (member.backend.isLearner) throw new Error('not supported for learner');
     };
-    this.#lists = new Map([
+    this.#checksByPath = new Map([
       ['/livez', new Map<string, Check>([localRead])],
       [
         '/readyz',
@@ -33,7 +33,7 @@ export class Health {
           ['data_corruption', noCorruption],
           localRead,
           ['linearizable_read', () => member.catchUp()],
-          ['non_learner', votes],
+          ['non_learner', isVoter],
         ]),
       ],
     ]);
@@ -41,39 +41,40 @@ export class Health {
 
   /** Returns undefined if the path is not a health check. */
   answer(path: string, query: string): Promise<HealthAnswer> | undefined {
-    const asked = new URLSearchParams(query);
-    const excluded = asked.getAll('exclude');
-    if (path === '/health') return this.#whole(excluded, asked.get('serializable') === 'true');
+    const params = new URLSearchParams(query);
+    const excluded = params.getAll('exclude');
+    if (path === '/health')
+      return this.#checkHealth(excluded, params.get('serializable') === 'true');
     const [, base = '', name] = /^(\/[^/]+)(?:\/([^/]+))?$/.exec(path) ?? [];
-    const list = this.#lists.get(base);
-    if (list === undefined || (name !== undefined && !list.has(name))) return undefined;
-    const wanted = [...list].filter(([one]) =>
-      name === undefined ? !excluded.includes(one) : one === name,
+    const checks = this.#checksByPath.get(base);
+    if (checks === undefined || (name !== undefined && !checks.has(name))) return undefined;
+    const selected = [...checks].filter(([checkName]) =>
+      name === undefined ? !excluded.includes(checkName) : checkName === name,
     );
-    return this.#runAll(base.slice(1), wanted, asked.has('verbose'));
+    return this.#runAll(base.slice(1), selected, params.has('verbose'));
   }
 
   render(): string[] {
     return [
-      ...renderFamily('etcd_server_healthcheck', 'gauge', [...this.#last]),
+      ...renderFamily('etcd_server_healthcheck', 'gauge', [...this.#lastResults]),
       ...this.#runs.render(),
     ];
   }
 
-  async #whole(excluded: readonly string[], isLocal: boolean): Promise<HealthAnswer> {
-    const reason = await this.#problem(excluded, isLocal);
+  async #checkHealth(excluded: readonly string[], isSerializable: boolean): Promise<HealthAnswer> {
+    const reason = await this.#findProblem(excluded, isSerializable);
     const isHealthy = reason === '';
     return { isHealthy, body: JSON.stringify({ health: String(isHealthy), reason }) };
   }
 
   /** Returns '' if the member is healthy. */
-  async #problem(excluded: readonly string[], isLocal: boolean): Promise<string> {
+  async #findProblem(excluded: readonly string[], isSerializable: boolean): Promise<string> {
     const { machine, backend } = this.#member;
     for (const { alarm } of machine.alarms.all) {
       const name = alarmName(alarm);
       if (!excluded.includes(name)) return `ALARM ${name}`;
     }
-    if (isLocal) return '';
+    if (isSerializable) return '';
     // etcd serves no requests until the member is published to the cluster.
     if (backend.raft.leaderId === undefined || !backend.isPublished) return 'RAFT NO LEADER';
     try {
@@ -95,19 +96,19 @@ export class Health {
       try {
         await check();
         lines.push(`[+]${name} ok\n`);
-        this.#count(type, name, true);
+        this.#recordResult(type, name, true);
       } catch (error) {
         isHealthy = false;
         lines.push(`[-]${name} failed: ${errorMessage(error)}\n`);
-        this.#count(type, name, false);
+        this.#recordResult(type, name, false);
       }
     }
     const details = isHealthy && !isVerbose ? '' : lines.join('');
     return { isHealthy, body: isHealthy ? `${details}ok\n` : details };
   }
 
-  #count(type: string, name: string, isPassed: boolean): void {
-    this.#last.set(`name="${name}",type="${type}"`, isPassed ? 1 : 0);
-    this.#runs.add(`name="${name}",status="${isPassed ? 'success' : 'error'}",type="${type}"`);
+  #recordResult(type: string, name: string, hasPassed: boolean): void {
+    this.#lastResults.set(`name="${name}",type="${type}"`, hasPassed ? 1 : 0);
+    this.#runs.add(`name="${name}",status="${hasPassed ? 'success' : 'error'}",type="${type}"`);
   }
 }

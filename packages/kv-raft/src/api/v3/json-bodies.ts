@@ -18,7 +18,7 @@ import type { Scheduler } from './machine/scheduler.js';
 const failureHeaders = { 'Content-Type': 'application/json' };
 const headers = { ...failureHeaders, 'Grpc-Metadata-Content-Type': 'application/grpc' };
 /** Go's server sends a Content-Length for bodies up to this size, and chunks larger ones. */
-const toldLengthMax = 2048;
+const unchunkedBytesMax = 2048;
 
 export function beginBody(response: ServerResponse): void {
   response.writeHead(200, headers);
@@ -27,9 +27,9 @@ export function beginBody(response: ServerResponse): void {
 /** Sends the error response of a unary call. */
 export function sendFailure(response: ServerResponse, failure: Failure): void {
   const { status } = httpStatusOf(failure.code);
-  const isUnknownUser = failure.code === grpcStatus.unauthenticated;
-  const more = isUnknownUser ? { 'Www-Authenticate': failure.message } : {};
-  sendText(response, status, { ...failureHeaders, ...more }, writeJsonFailure(failure));
+  const isUnauthenticated = failure.code === grpcStatus.unauthenticated;
+  const authHeader = isUnauthenticated ? { 'Www-Authenticate': failure.message } : {};
+  sendText(response, status, { ...failureHeaders, ...authHeader }, writeJsonFailure(failure));
 }
 
 /** Sends the error response of a stream that has sent nothing yet. */
@@ -41,12 +41,12 @@ export function sendStreamFailure(response: ServerResponse, failure: Failure): v
 function sendText(
   response: ServerResponse,
   status: number,
-  head: Readonly<Record<string, string>>,
+  baseHeaders: Readonly<Record<string, string>>,
   body: string,
 ): void {
   const length = Buffer.byteLength(body);
-  const told = length <= toldLengthMax ? { 'Content-Length': length } : {};
-  response.writeHead(status, { ...head, ...told });
+  const lengthHeader = length <= unchunkedBytesMax ? { 'Content-Length': length } : {};
+  response.writeHead(status, { ...baseHeaders, ...lengthHeader });
   response.end(body);
 }
 
@@ -66,17 +66,17 @@ export class JsonBodies {
     type: MessageType<object>,
     message: object,
   ): Promise<void> {
-    const pieces = writeJsonInParts(type, message);
-    if (pieces === undefined) {
+    const chunks = writeJsonInParts(type, message);
+    if (chunks === undefined) {
       sendText(response, 200, headers, writeJson(type, message));
       return;
     }
     const measure = type.encodeInParts(message);
     const measured = measure === undefined ? undefined : await this.#scheduler.run(measure);
-    const refusal = refusalOfLength(measured?.length ?? 0);
-    if (refusal !== undefined) throw refusal;
+    const sizeError = refusalOfLength(measured?.length ?? 0);
+    if (sizeError !== undefined) throw sizeError;
     beginBody(response);
-    await this.#write(response, pieces);
+    await this.#write(response, chunks);
     response.end();
   }
 
@@ -86,15 +86,15 @@ export class JsonBodies {
     type: MessageType<object>,
     message: object,
   ): boolean | Promise<boolean> {
-    const pieces = writeJsonResultInParts(type, message);
-    if (pieces === undefined) return response.write(writeJsonResult(type, message));
-    return this.#write(response, pieces).then(() => true);
+    const chunks = writeJsonResultInParts(type, message);
+    if (chunks === undefined) return response.write(writeJsonResult(type, message));
+    return this.#write(response, chunks).then(() => true);
   }
 
-  async #write(response: ServerResponse, pieces: Iterable<string>): Promise<void> {
-    for (const piece of pieces) {
+  async #write(response: ServerResponse, chunks: Iterable<string>): Promise<void> {
+    for (const chunk of chunks) {
       if (response.destroyed) return;
-      if (!response.write(piece)) await drained(response);
+      if (!response.write(chunk)) await drained(response);
       await this.#scheduler.next();
     }
   }

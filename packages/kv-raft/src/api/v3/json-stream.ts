@@ -9,7 +9,7 @@ import { Outbox } from './outbox.js';
 
 export class JsonStream implements Client<object> {
   readonly #response: ServerResponse;
-  readonly #failureOf: (error: unknown) => Failure;
+  readonly #toFailure: (error: unknown) => Failure;
   readonly #outbox: Outbox<object>;
 
   /** `resume` is called when the client can take messages again. */
@@ -17,19 +17,19 @@ export class JsonStream implements Client<object> {
     response: ServerResponse,
     type: MessageType<object>,
     bodies: JsonBodies,
-    failureOf: (error: unknown) => Failure,
-    goOn: () => void,
+    toFailure: (error: unknown) => Failure,
+    resume: () => void,
   ) {
     this.#response = response;
-    this.#failureOf = failureOf;
-    const put = (message: object): boolean | Promise<boolean> => {
+    this.#toFailure = toFailure;
+    const write = (message: object): boolean | Promise<boolean> => {
       if (response.writableEnded) return false;
-      this.#begin();
+      this.#ensureHead();
       return bodies.put(response, type, message);
     };
-    this.#outbox = new Outbox(put, goOn, (error) => this.fail(error));
+    this.#outbox = new Outbox(write, resume, (error) => this.fail(error));
     response.on('drain', () => {
-      if (!this.#outbox.isBusy) goOn();
+      if (!this.#outbox.isBusy) resume();
     });
   }
 
@@ -47,14 +47,14 @@ export class JsonStream implements Client<object> {
 
   fail(error: unknown): void {
     this.#end(() => {
-      const failure = this.#failureOf(error);
+      const failure = this.#toFailure(error);
       if (this.#response.headersSent) this.#response.end(writeJsonStreamFailure(failure));
       else sendStreamFailure(this.#response, failure);
     });
   }
 
   /** The head is sent with the first message. */
-  #begin(): void {
+  #ensureHead(): void {
     if (!this.#response.headersSent) beginBody(this.#response);
   }
 

@@ -5,13 +5,13 @@ import type { LongMessage, MessageType, Sparse, WatchResponse } from '@corral/et
 import type { Scheduler } from './machine/scheduler.js';
 
 export type Encoded = Uint8Array | LongMessage;
-type Waiting = Parameters<Scheduler['run']>[1];
-type Shared = { readonly revision: number; readonly term: number; readonly bytes: Buffer };
+type WaitingClient = Parameters<Scheduler['run']>[1];
+type EncodedEvents = { readonly revision: number; readonly term: number; readonly bytes: Buffer };
 
 const { response: watchResponse } = rpcs.watch;
-const idOnly = new Map<number, Buffer>();
-const idsMax = 1_000;
-const shared = new WeakMap<object, Shared>();
+const encodedWatchIds = new Map<number, Buffer>();
+const cachedWatchIdsMax = 1_000;
+const encodedEventsCache = new WeakMap<object, EncodedEvents>();
 
 export class MessageEncoder {
   readonly #scheduler: Scheduler;
@@ -24,7 +24,7 @@ export class MessageEncoder {
   encode<Message extends object>(
     type: MessageType<Message>,
     message: Sparse<Message>,
-    client?: Waiting,
+    client?: WaitingClient,
   ): Encoded | Promise<Encoded> {
     const parts = type.encodeInParts(message);
     return parts === undefined ? type.encode(message) : this.#scheduler.run<Encoded>(parts, client);
@@ -39,22 +39,22 @@ export class MessageEncoder {
     if (events === undefined || fragment === true) return this.encode(watchResponse, response);
     const revision = header?.revision ?? 0;
     const term = header?.raftTerm ?? 0;
-    let known = shared.get(events);
-    if (known?.revision !== revision || known.term !== term) {
+    let cached = encodedEventsCache.get(events);
+    if (cached?.revision !== revision || cached.term !== term) {
       const parts = watchResponse.encodeInParts(response);
       if (parts !== undefined) return this.#scheduler.run<Encoded>(parts);
-      known = { revision, term, bytes: watchResponse.encode({ header, events }) };
-      shared.set(events, known);
+      cached = { revision, term, bytes: watchResponse.encode({ header, events }) };
+      encodedEventsCache.set(events, cached);
     }
     // Protobuf fields may appear in any order, so the watch ID can be appended.
-    return watchId === 0 ? known.bytes : Buffer.concat([known.bytes, bytesOfId(watchId)]);
+    return watchId === 0 ? cached.bytes : Buffer.concat([cached.bytes, encodeWatchId(watchId)]);
   }
 }
 
-function bytesOfId(watchId: number): Buffer {
-  const before = idOnly.get(watchId);
-  if (before !== undefined) return before;
+function encodeWatchId(watchId: number): Buffer {
+  const cached = encodedWatchIds.get(watchId);
+  if (cached !== undefined) return cached;
   const bytes = watchResponse.encode({ watchId });
-  if (idOnly.size < idsMax) idOnly.set(watchId, bytes);
+  if (encodedWatchIds.size < cachedWatchIdsMax) encodedWatchIds.set(watchId, bytes);
   return bytes;
 }

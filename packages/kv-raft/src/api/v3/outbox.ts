@@ -2,12 +2,12 @@
 // iterations to send.
 
 export class Outbox<Message> {
-  readonly #put: (message: Message) => boolean | Promise<boolean>;
-  readonly #onFree: () => void;
+  readonly #write: (message: Message) => boolean | Promise<boolean>;
+  readonly #onReady: () => void;
   readonly #onError: (error: unknown) => void;
-  readonly #waiting: Message[] = [];
+  readonly #queue: Message[] = [];
   #isBusy = false;
-  #end: (() => void) | undefined;
+  #onEnd: (() => void) | undefined;
 
   /**
    * `write` sends a message and returns false on backpressure. If it returns a promise, that
@@ -15,12 +15,12 @@ export class Outbox<Message> {
    * last `write` returned false.
    */
   constructor(
-    put: (message: Message) => boolean | Promise<boolean>,
-    onFree: () => void,
+    write: (message: Message) => boolean | Promise<boolean>,
+    onReady: () => void,
     onError: (error: unknown) => void,
   ) {
-    this.#put = put;
-    this.#onFree = onFree;
+    this.#write = write;
+    this.#onReady = onReady;
     this.#onError = onError;
   }
 
@@ -32,18 +32,18 @@ export class Outbox<Message> {
   /** Always accepts the message. Returns false if the caller should wait before sending the next. */
   send(message: Message): boolean {
     if (this.#isBusy) {
-      this.#waiting.push(message);
+      this.#queue.push(message);
       return false;
     }
-    const takesMore = this.#put(message);
-    if (!(takesMore instanceof Promise)) return takesMore;
+    const canContinue = this.#write(message);
+    if (!(canContinue instanceof Promise)) return canContinue;
     this.#isBusy = true;
-    takesMore
-      .then((more) => this.#goOn(more))
+    canContinue
+      .then((isWritable) => this.#flushQueue(isWritable))
       .catch((error: unknown) => {
         // `onError` ends the stream, and that must not wait for the queue.
         this.#isBusy = false;
-        this.#waiting.length = 0;
+        this.#queue.length = 0;
         this.#onError(error);
       });
     return false;
@@ -51,18 +51,18 @@ export class Outbox<Message> {
 
   /** Runs `end` after all queued messages. If it is called again meanwhile, the first callback wins. */
   end(end: () => void): void {
-    if (this.#isBusy) this.#end ??= end;
+    if (this.#isBusy) this.#onEnd ??= end;
     else end();
   }
 
-  #goOn(takesMore: boolean): void {
+  #flushQueue(canContinue: boolean): void {
     this.#isBusy = false;
-    let more = takesMore;
-    while (this.#waiting.length > 0) {
-      more = this.send(this.#waiting.shift() as Message);
+    let isWritable = canContinue;
+    while (this.#queue.length > 0) {
+      isWritable = this.send(this.#queue.shift() as Message);
       if (this.isBusy) return;
     }
-    this.#end?.();
-    if (more) this.#onFree();
+    this.#onEnd?.();
+    if (isWritable) this.#onReady();
   }
 }

@@ -23,19 +23,21 @@ export class V3RootGate implements RootGate {
     if (authorization === undefined || authorization === '') return this.#decide(sender.commonName);
     const credentials = parseBasic(authorization);
     if (credentials === undefined) return 'refused';
-    const hashNow = (): string | undefined => {
+    const currentHash = (): string | undefined => {
       const user = this.#auth.user(credentials.name);
       return user?.noPassword === true ? undefined : user?.password;
     };
-    const hash = hashNow();
+    const hash = currentHash();
     const verdict = await this.#passwords.verify(credentials, hash, sender.address);
     if (verdict === 'busy') return 'busy';
     // The password may have changed during the comparison.
-    return verdict === 'right' && hashNow() === hash ? this.#decide(credentials.name) : 'refused';
+    return verdict === 'right' && currentHash() === hash
+      ? this.#decide(credentials.name)
+      : 'refused';
   }
 
   #decide(name = ''): Decision {
-    const refusal = this.#auth.refusalOfRoot({ name, revision: this.#auth.revision });
-    return refusal === undefined ? 'allowed' : 'refused';
+    const rejection = this.#auth.refusalOfRoot({ name, revision: this.#auth.revision });
+    return rejection === undefined ? 'allowed' : 'refused';
   }
 }

@@ -27,10 +27,10 @@ export function renderStoreMetrics(member: V3Member, watches: WatchFigures): str
     etcd_disk_defrag_inflight: times.defragmenting > 0 ? 1 : 0,
   };
   const counters: Readonly<Record<string, number>> = {
-    ...both('put_total', counts.puts),
-    ...both('range_total', counts.ranges),
-    ...both('delete_total', counts.deletions),
-    ...both('txn_total', counts.transactions),
+    ...withDebuggingAlias('put_total', counts.puts),
+    ...withDebuggingAlias('range_total', counts.ranges),
+    ...withDebuggingAlias('delete_total', counts.deletions),
+    ...withDebuggingAlias('txn_total', counts.transactions),
     etcd_debugging_mvcc_events_total: counts.events,
     etcd_debugging_lease_granted_total: counts.leasesGranted,
     etcd_debugging_lease_renewed_total: counts.leasesRenewed,
@@ -57,6 +57,6 @@ export function renderFeatures(enabled: ReadonlySet<string>): string[] {
   return renderFamily('etcd_server_feature_enabled', 'gauge', samples);
 }
 
-function both(name: string, value: number): Readonly<Record<string, number>> {
+function withDebuggingAlias(name: string, value: number): Readonly<Record<string, number>> {
   return { [`etcd_mvcc_${name}`]: value, [`etcd_debugging_mvcc_${name}`]: value };
 }

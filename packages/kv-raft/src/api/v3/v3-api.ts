@@ -40,7 +40,7 @@ import { V3Member } from './calls/v3-member.js';
 import { Watches } from './calls/watches.js';
 
 /** Headroom above the request size limit, because a message can be larger than the log entry it produces. */
-const roomBytes = 512 * 1024;
+const grpcOverheadBytes = 512 * 1024;
 
 export type V3ApiOptions = {
   readonly backend: Backend;
@@ -66,11 +66,11 @@ export function prepareV3(
 ): { readonly machine: V3Machine; readonly makeApi: (backend: Backend) => V3Api } {
   const { clock, logger, settings } = options;
   const machine = new V3Machine({ ...options, ...settings.auth });
-  const { webTokens: wanted } = settings.auth;
-  if (wanted !== undefined && wanted.unknown.length > 0) {
-    logger.warn(`unknown JWT options: ${wanted.unknown.join(', ')}`);
+  const { webTokens: jwtSettings } = settings.auth;
+  if (jwtSettings !== undefined && jwtSettings.unknown.length > 0) {
+    logger.warn(`unknown JWT options: ${jwtSettings.unknown.join(', ')}`);
   }
-  const webTokens = wanted && new WebTokens(wanted, clock);
+  const webTokens = jwtSettings && new WebTokens(jwtSettings, clock);
   return { machine, makeApi: (backend) => new V3Api({ backend, machine, webTokens, ...options }) };
 }
 
@@ -78,11 +78,11 @@ export class V3Api implements V3Service {
   readonly routes: V3Service['routes'];
   readonly #options: GrpcOptions;
   readonly #connections = new Set<GrpcConnection>();
-  readonly #keeper: LeaseKeeper;
+  readonly #leaseManager: LeaseKeeper;
   readonly #watches: Watches;
   readonly #admission: Admission;
   readonly #machine: V3Machine;
-  readonly #makeCompactor: () => AutoCompactor | undefined;
+  readonly #createCompactor: () => AutoCompactor | undefined;
   #compactor: AutoCompactor | undefined;
   readonly #failover: Failover;
   readonly #metrics: CallMetrics;
@@ -99,19 +99,27 @@ export class V3Api implements V3Service {
     this.#metrics = metrics;
     const member = new V3Member(backend, machine, clock, limits, webTokens);
     member.times.onSlow = logOfSlow(logger, clock);
-    this.#makeCompactor = () =>
+    this.#createCompactor = () =>
       compaction && new AutoCompactor(historyOf(member), compaction, clock, logger);
-    this.#keeper = new LeaseKeeper(member, clock, electionMs);
+    this.#leaseManager = new LeaseKeeper(member, clock, electionMs);
     this.#watches = new Watches(member, clock, 3 * electionMs);
-    const [keeper, watches] = [this.#keeper, this.#watches];
-    const calls = callTable({ member, watches, keeper, passwords, webTokens, prng, electionMs });
+    const [leaseManager, watches] = [this.#leaseManager, this.#watches];
+    const calls = callTable({
+      member,
+      watches,
+      keeper: leaseManager,
+      passwords,
+      webTokens,
+      prng,
+      electionMs,
+    });
     const admission = new Admission(member, clock, electionMs);
     this.#admission = admission;
     const onError = (error: unknown, path: string): void => {
       logger.error('a call failed', { call: path, error: errorMessage(error) });
     };
-    const health = healthMethods((waiting) => this.#watches.join(waiting));
-    const messageBytesMax = member.limits.requestBytes + roomBytes;
+    const health = healthMethods((client) => this.#watches.join(client));
+    const messageBytesMax = member.limits.requestBytes + grpcOverheadBytes;
     const encoder = new MessageEncoder(machine.scheduler);
     this.#options = {
       ...grpc,
@@ -121,7 +129,7 @@ export class V3Api implements V3Service {
       onError,
       messageBytesMax,
     };
-    const checks = new Health(member);
+    const healthChecks = new Health(member);
     this.routes = {
       gateway: settings.gateway
         ? makeGateway(
@@ -133,7 +141,7 @@ export class V3Api implements V3Service {
           )
         : undefined,
       turnAway: (response, path) => settings.gateway && turnAway(response, path),
-      health: (path, query) => checks.answer(path, query),
+      health: (path, query) => healthChecks.answer(path, query),
       root: new V3RootGate(machine.auth, passwords),
       alarms: () =>
         machine.alarms.all.map(({ memberId, alarm }) => ({
@@ -143,7 +151,7 @@ export class V3Api implements V3Service {
       metrics: () => [
         ...renderStoreMetrics(member, this.#watches.figures),
         ...renderFeatures(settings.features),
-        ...checks.render(),
+        ...healthChecks.render(),
         ...metrics.render(),
       ],
     };
@@ -159,10 +167,10 @@ export class V3Api implements V3Service {
     // Only gRPC clients use HTTP/2 without TLS, so this handler is for TLS connections. Node's
     // server accepts any duplex stream as a connection.
     const http: HttpHandler = (request) =>
-      answerByNode(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
+      forwardToHttp1(request, (connection) => void Reflect.apply(toNode, undefined, [connection]));
     // Over TLS, etcd uses Go's HTTP server, which does not limit the rate of pings.
-    const more = 'encrypted' in socket ? { http, pingIntervalMinMs: 0 } : {};
-    const connection = serveGrpc(socket, firstBytes, { ...this.#options, ...more });
+    const tlsOptions = 'encrypted' in socket ? { http, pingIntervalMinMs: 0 } : {};
+    const connection = serveGrpc(socket, firstBytes, { ...this.#options, ...tlsOptions });
     this.#connections.add(connection);
     socket.once('close', () => this.#connections.delete(connection));
   };
@@ -171,7 +179,7 @@ export class V3Api implements V3Service {
     // Discard the tokens that were replayed from the log, which may have expired long ago.
     this.#machine.tokens.clear();
     // The compactor starts only now, because a revision sampled during the log replay would be stale.
-    if (!this.#isRetired) this.#compactor = this.#makeCompactor();
+    if (!this.#isRetired) this.#compactor = this.#createCompactor();
   }
 
   /** The number of open connections plus unfinished calls. */
@@ -186,37 +194,37 @@ export class V3Api implements V3Service {
 
   drain(): void {
     this.#isRetired = true;
-    this.#keeper.close();
+    this.#leaseManager.close();
     this.#compactor?.close();
     this.#watches.close();
     this.#admission.close();
-    for (const connection of this.#connections) this.#end(connection);
+    for (const connection of this.#connections) this.#closeConnection(connection);
   }
 
   /** With etcd's failover, clients just lose their connections, as they do when etcd stops. */
-  #end(connection: GrpcConnection): void {
+  #closeConnection(connection: GrpcConnection): void {
     if (this.#failover === 'etcd') connection.close();
     else void connection.drain();
   }
 }
 
 /** Headers that are specific to an HTTP/1.1 connection. */
-const ofTransport = new Set(['connection', 'keep-alive', 'transfer-encoding']);
+const hopByHopHeaders = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 
 /**
  * Handles a non-gRPC request that arrived over HTTP/2, as curl sends them over TLS. It is forwarded
  * to Node's HTTP/1.1 server over an in-memory connection, so that both protocols have the same
  * routes. `connect` passes a connection to that server.
  */
-async function answerByNode(
+async function forwardToHttp1(
   { method, path, authority, headers, body, signal }: HttpRequest,
   connect: (connection: Duplex) => void,
 ): Promise<HttpAnswer> {
-  const [near, far] = memoryConnection();
-  connect(far);
+  const [clientSide, serverSide] = memoryConnection();
+  connect(serverSide);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = httpRequest({
-      createConnection: () => near,
+      createConnection: () => clientSide,
       method,
       path,
       headers: { ...Object.fromEntries(headers), host: authority, connection: 'close' },
@@ -226,8 +234,12 @@ async function answerByNode(
     request.on('error', reject);
     request.end(body);
   });
-  const kept = Object.entries(response.headers).flatMap(([name, value]) =>
-    ofTransport.has(name) || value === undefined ? [] : [[name, String(value)] as const],
+  const responseHeaders = Object.entries(response.headers).flatMap(([name, value]) =>
+    hopByHopHeaders.has(name) || value === undefined ? [] : [[name, String(value)] as const],
   );
-  return { status: response.statusCode ?? 500, headers: Object.fromEntries(kept), body: response };
+  return {
+    status: response.statusCode ?? 500,
+    headers: Object.fromEntries(responseHeaders),
+    body: response,
+  };
 }

@@ -10,32 +10,32 @@ import type { AuthBackend } from '../../support/auth-backend.js';
 import { FakeHasher } from '../../support/fake-hasher.js';
 import { idleBackend } from '../../support/served-backend.js';
 
-function changes(): { changes: AuthChanges; backend: AuthBackend; hasher: FakeHasher } {
+function createFixture(): { changes: AuthChanges; backend: AuthBackend; hasher: FakeHasher } {
   const backend = authBackend();
   const hasher = new FakeHasher();
   const passwords = new Passwords(hasher, () => backend.auth.revision);
-  const whole: Backend = {
+  const fullBackend: Backend = {
     ...idleBackend,
     store: backend.store,
     auth: backend.auth,
     write: (command) => backend.write(command),
     readBarrier: () => backend.readBarrier(),
   };
-  return { changes: new AuthChanges(whole, passwords), backend, hasher };
+  return { changes: new AuthChanges(fullBackend, passwords), backend, hasher };
 }
 
-const nobody: UserRequest = { user: 'bob', password: '', roles: null, grant: [], revoke: [] };
+const emptyRequest: UserRequest = { user: 'bob', password: '', roles: null, grant: [], revoke: [] };
 
-function roles(name: string, ...list: string[]): ReturnType<typeof setFile> {
-  return setFile(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles: list }));
+function setUser(name: string, ...roles: string[]): ReturnType<typeof setFile> {
+  return setFile(`/2/users/${name}`, encodeUser({ user: name, password: 'h', roles }));
 }
 
 describe('AuthChanges', () => {
   it("creates the auth directories once, in etcd's order", async () => {
-    const { changes: made, backend } = changes();
+    const { changes, backend } = createFixture();
 
-    await made.createUser({ ...nobody, password: 'pw' });
-    await made.createRole('r', { read: null, write: null });
+    await changes.createUser({ ...emptyRequest, password: 'pw' });
+    await changes.createRole('r', { read: null, write: null });
 
     expect(backend.written).toEqual([
       '/2',
@@ -48,28 +48,28 @@ describe('AuthChanges', () => {
   });
 
   it('keeps a role that another member granted concurrently', async () => {
-    const { changes: made, backend } = changes();
-    backend.apply(roles('bob', 'a'));
+    const { changes, backend } = createFixture();
+    backend.apply(setUser('bob', 'a'));
     backend.before = () => {
       backend.before = undefined;
-      backend.apply(roles('bob', 'a', 'theirs'));
+      backend.apply(setUser('bob', 'a', 'theirs'));
     };
 
-    const outcome = await made.updateUser({ ...nobody, grant: ['ours'] });
+    const outcome = await changes.updateUser({ ...emptyRequest, grant: ['ours'] });
 
     expect(outcome.ok && outcome.value.roles).toEqual(['a', 'ours', 'theirs']);
     expect(backend.auth.user('bob')?.value.roles).toEqual(['a', 'ours', 'theirs']);
   });
 
   it('rejects a grant that another member made first', async () => {
-    const { changes: made, backend } = changes();
-    backend.apply(roles('bob', 'a'));
+    const { changes, backend } = createFixture();
+    backend.apply(setUser('bob', 'a'));
     backend.before = () => {
       backend.before = undefined;
-      backend.apply(roles('bob', 'a', 'same'));
+      backend.apply(setUser('bob', 'a', 'same'));
     };
 
-    const outcome = await made.updateUser({ ...nobody, grant: ['same'] });
+    const outcome = await changes.updateUser({ ...emptyRequest, grant: ['same'] });
 
     expect(outcome).toEqual({
       ok: false,
@@ -79,101 +79,103 @@ describe('AuthChanges', () => {
   });
 
   it('returns 404 if the user is deleted concurrently', async () => {
-    const { changes: made, backend } = changes();
-    backend.apply(roles('bob', 'a'));
+    const { changes, backend } = createFixture();
+    backend.apply(setUser('bob', 'a'));
     backend.before = () => {
       backend.before = undefined;
       backend.apply({ kind: 'delete', path: '/2/users/bob', dir: false, recursive: false });
     };
 
-    const outcome = await made.updateUser({ ...nobody, revoke: ['a'] });
+    const outcome = await changes.updateUser({ ...emptyRequest, revoke: ['a'] });
 
     expect(outcome).toMatchObject({ status: 404, message: 'auth: User bob does not exist.' });
   });
 
   it('gives up after 16 conflicting writes', async () => {
-    const { changes: made, backend } = changes();
-    backend.apply(roles('bob', 'a'));
-    let others = 0;
+    const { changes, backend } = createFixture();
+    backend.apply(setUser('bob', 'a'));
+    let conflicts = 0;
     backend.before = () => {
-      others += 1;
-      backend.apply(roles('bob', 'a', `r${others}`));
+      conflicts += 1;
+      backend.apply(setUser('bob', 'a', `r${conflicts}`));
     };
 
-    const outcome = await made.updateUser({ ...nobody, grant: ['ours'] });
+    const outcome = await changes.updateUser({ ...emptyRequest, grant: ['ours'] });
 
     expect(outcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
-    expect(others).toBe(16);
+    expect(conflicts).toBe(16);
   });
 
   it('reports "already enabled" if another member enabled auth concurrently', async () => {
-    const { changes: made, backend } = changes();
-    backend.apply(roles('root'));
+    const { changes, backend } = createFixture();
+    backend.apply(setUser('root'));
     backend.before = ({ kind }) => {
       if (kind === 'compareAndSwap') backend.apply(setFile('/2/enabled', 'true'));
     };
 
-    const outcome = await made.enable();
+    const outcome = await changes.enable();
 
     expect(outcome).toMatchObject({ status: 409, message: 'auth: already enabled' });
     expect(backend.auth.enabled).toBe(true);
   });
 
   it('keeps an existing, narrower guest role when enabling auth', async () => {
-    const { changes: made, backend } = changes();
-    await made.createRole('guest', { read: ['/pub'], write: null });
-    backend.apply(roles('root'));
+    const { changes, backend } = createFixture();
+    await changes.createRole('guest', { read: ['/pub'], write: null });
+    backend.apply(setUser('root'));
 
-    const outcome = await made.enable();
+    const outcome = await changes.enable();
 
     expect(outcome.ok).toBe(true);
     expect(backend.auth.role('guest')?.value.kv).toEqual({ read: ['/pub'], write: null });
   });
 
   it('does not hash the password of a nonexistent user', async () => {
-    const { changes: made, hasher } = changes();
+    const { changes, hasher } = createFixture();
 
-    const outcome = await made.updateUser({ ...nobody, password: 'pw', grant: ['a'] });
+    const outcome = await changes.updateUser({ ...emptyRequest, password: 'pw', grant: ['a'] });
 
     expect(outcome).toMatchObject({ status: 404 });
     expect(hasher.asked).toEqual([]);
   });
 
   it('rejects a password that bcrypt would truncate (73 bytes in 37 characters)', async () => {
-    const { changes: made, hasher } = changes();
+    const { changes, hasher } = createFixture();
 
-    const outcome = await made.createUser({ ...nobody, password: `${'é'.repeat(36)}x` });
+    const outcome = await changes.createUser({ ...emptyRequest, password: `${'é'.repeat(36)}x` });
 
     expect(outcome).toMatchObject({ ok: false, status: 400 });
     expect(hasher.asked).toEqual([]);
   });
 
   it('fails with "too many requests" when the hashing queue is full', async () => {
-    const { changes: made, backend, hasher } = changes();
+    const { changes, backend, hasher } = createFixture();
     hasher.answer = undefined;
 
-    const outcome = await made.createUser({ ...nobody, password: 'pw' });
+    const outcome = await changes.createUser({ ...emptyRequest, password: 'pw' });
 
     expect(outcome).toEqual({ ok: false, failure: 'E_RAFT_TOO_MANY_REQUESTS' });
     expect(backend.written).toEqual([]);
   });
 
   it("returns the cluster's failure from every operation", async () => {
-    const { changes: made, backend } = changes();
+    const { changes, backend } = createFixture();
     const failure = 'E_RAFT_NO_LEADER' as const;
     backend.failure = failure;
     const kv = { read: ['/a'], write: null };
 
     const outcomes = await Promise.all([
-      made.createUser({ ...nobody, password: 'pw' }),
-      made.createOrUpdateUser({ ...nobody, password: 'pw' }).then(({ outcome }) => outcome),
-      made.updateUser({ ...nobody, grant: ['a'] }),
-      made.deleteUser('bob'),
-      made.createRole('r', kv),
-      made.updateRole('r', { grant: kv, revoke: { read: null, write: null } }),
-      made.deleteRole('r'),
-      made.enable(),
-      made.disable(),
+      changes.createUser({ ...emptyRequest, password: 'pw' }),
+      changes
+        .createOrUpdateUser({ ...emptyRequest, password: 'pw' })
+        .then(({ outcome }) => outcome),
+      changes.updateUser({ ...emptyRequest, grant: ['a'] }),
+      changes.deleteUser('bob'),
+      changes.createRole('r', kv),
+      changes.updateRole('r', { grant: kv, revoke: { read: null, write: null } }),
+      changes.deleteRole('r'),
+      changes.enable(),
+      changes.disable(),
     ]);
 
     expect(outcomes).toEqual(outcomes.map(() => ({ ok: false, failure })));

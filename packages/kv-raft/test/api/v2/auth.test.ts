@@ -15,14 +15,14 @@ import {
 } from '../../support/member.js';
 import { serve } from '../../support/served-backend.js';
 
-function basic(name: string, password: string): Record<string, string> {
+function basicAuth(name: string, password: string): Record<string, string> {
   return {
     Authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`,
   };
 }
 
-const asRoot = basic('root', 'r');
-const asBob = basic('bob', 'pw');
+const asRoot = basicAuth('root', 'r');
+const asBob = basicAuth('bob', 'pw');
 
 function put(
   url: string,
@@ -34,7 +34,7 @@ function put(
 }
 
 /** Enables auth. User bob has full access under /a, and guests have none. */
-async function lock(url: string): Promise<void> {
+async function setUpAuth(url: string): Promise<void> {
   await form(url, 'PUT', '/v2/keys/a/own', 'value=mine');
   await form(url, 'PUT', '/v2/keys/secret', 'value=TOPSECRET');
   const kv = { read: ['/a/*'], write: ['/a/*'] };
@@ -48,10 +48,10 @@ async function lock(url: string): Promise<void> {
 const member = sharedMember();
 
 beforeAll(async () => {
-  await lock(member.url);
+  await setUpAuth(member.url);
 });
 
-const hostile = [
+const hostilePaths = [
   '/v2/keys/secret',
   '/v2/keys/secret/',
   '/v2/keys/secret//',
@@ -102,7 +102,7 @@ const hostile = [
 ];
 
 describe('access without permission', () => {
-  it.each(hostile)('cannot read the secret through %s', async (path) => {
+  it.each(hostilePaths)('cannot read the secret through %s', async (path) => {
     const user = await exchange(member.url, { method: 'GET', path, headers: asBob });
     const guest = await get(member.url, path);
 
@@ -112,7 +112,7 @@ describe('access without permission', () => {
     }
   });
 
-  it.each(hostile)('cannot modify keys through %s', async (path) => {
+  it.each(hostilePaths)('cannot modify keys through %s', async (path) => {
     for (const method of ['PUT', 'POST', 'DELETE', 'PATCH', 'put', 'TRACE', 'LOCK']) {
       const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
       const body = 'value=changed&recursive=true&dir=true';
@@ -121,29 +121,29 @@ describe('access without permission', () => {
 
     const headers = asRoot;
     const secret = await exchange(member.url, { method: 'GET', path: '/v2/keys/secret', headers });
-    const all = await exchange(member.url, {
+    const listing = await exchange(member.url, {
       method: 'GET',
       path: '/v2/keys/?sorted=true',
       headers,
     });
 
     expect(secret.body).toContain('"value":"TOPSECRET"');
-    expect(all.body.match(/"key":"[^"]*"/g)).toEqual(['"key":"/a"', '"key":"/secret"']);
+    expect(listing.body.match(/"key":"[^"]*"/g)).toEqual(['"key":"/a"', '"key":"/secret"']);
   });
 
   it('gets the same response for a wrong password and an unknown user', async () => {
     const path = '/v2/keys/secret';
 
-    const [wrong, unknown, root] = await Promise.all(
-      [basic('bob', 'no'), basic('nobody', 'no'), basic('root', 'no')].map((headers) =>
+    const [wrongPassword, unknownUser, root] = await Promise.all(
+      [basicAuth('bob', 'no'), basicAuth('nobody', 'no'), basicAuth('root', 'no')].map((headers) =>
         exchange(member.url, { method: 'GET', path, headers }),
       ),
     );
 
-    const headers = { ...wrong!.headers, date: expect.any(String) as string };
-    expect(wrong!.status).toBe(401);
-    for (const other of [unknown!, root!]) {
-      expect([other.status, other.body]).toEqual([wrong!.status, wrong!.body]);
+    const headers = { ...wrongPassword!.headers, date: expect.any(String) as string };
+    expect(wrongPassword!.status).toBe(401);
+    for (const other of [unknownUser!, root!]) {
+      expect([other.status, other.body]).toEqual([wrongPassword!.status, wrongPassword!.body]);
       expect(other.headers).toMatchObject(headers);
     }
   });
@@ -177,33 +177,33 @@ describe('permitted requests with auth enabled', () => {
     const path = '/v2/keys/a/__proto__';
     const headers = { ...asBob, 'Content-Type': 'application/x-www-form-urlencoded' };
 
-    const made = await exchange(member.url, { method: 'PUT', path, headers, body: 'value=x' });
-    const seen = await exchange(member.url, {
+    const created = await exchange(member.url, { method: 'PUT', path, headers, body: 'value=x' });
+    const watched = await exchange(member.url, {
       method: 'GET',
       path: '/v2/keys/a?wait=true&recursive=true&waitIndex=1',
       headers: asBob,
     });
-    const gone = await exchange(member.url, { method: 'DELETE', path, headers: asBob });
+    const deleted = await exchange(member.url, { method: 'DELETE', path, headers: asBob });
 
-    expect([made.status, seen.status, gone.status]).toEqual([201, 200, 200]);
-    expect(seen.body).toContain('"key":"/a/own"');
+    expect([created.status, watched.status, deleted.status]).toEqual([201, 200, 200]);
+    expect(watched.body).toContain('"key":"/a/own"');
   });
 });
 
 describe('users and roles', () => {
   it('survive a restart', async () => {
     await using directory = await temporaryDirectory();
-    const words = singleMemberWords(directory.path);
-    const first = await start(words);
+    const args = singleMemberWords(directory.path);
+    const first = await start(args);
     await settled(first.clientUrls[0]!);
-    await lock(first.clientUrls[0]!);
+    await setUpAuth(first.clientUrls[0]!);
     await first.stop({ graceMs: 0 });
 
-    const again = await start(words);
-    const url = again.clientUrls[0]!;
+    const restarted = await start(args);
+    const url = restarted.clientUrls[0]!;
     const guest = await get(url, '/v2/keys/a/own');
     const bob = await exchange(url, { method: 'GET', path: '/v2/keys/a/own', headers: asBob });
-    await again.stop({ graceMs: 0 });
+    await restarted.stop({ graceMs: 0 });
 
     expect([guest.status, bob.status]).toEqual([401, 200]);
   });
@@ -212,13 +212,13 @@ describe('users and roles', () => {
     ['undecided', undefined],
     ['2.0.0', '2.0.0'],
     ['1.9.0', '1.9.0'],
-  ])('are unavailable while the cluster version is %s', async (_what, cluster) => {
+  ])('are unavailable while the cluster version is %s', async (_label, cluster) => {
     await using served = await serve({ versions: { server: '2.3.8', cluster } });
 
-    const answer = await get(served.url, '/v2/auth/users');
+    const response = await get(served.url, '/v2/auth/users');
 
-    expect(answer.status).toBe(500);
-    expect(answer.body).toBe(
+    expect(response.status).toBe(500);
+    expect(response.body).toBe(
       '{"message":"Not capable of accessing auth feature during rolling upgrades."}',
     );
   });
@@ -226,14 +226,14 @@ describe('users and roles', () => {
   it('are rejected with 413 if the JSON body exceeds 1 MiB', async () => {
     const body = `{"user":"x","password":"y"}${' '.repeat(1024 * 1024)}`;
 
-    const answer = await exchange(member.url, {
+    const response = await exchange(member.url, {
       method: 'PUT',
       path: '/v2/auth/users/x',
       headers: asRoot,
       body,
     });
 
-    expect(answer.status).toBe(413);
+    expect(response.status).toBe(413);
   });
 
   it('are never logged with a password', async () => {
@@ -256,8 +256,8 @@ describe('a full password hashing queue', () => {
     hasher.answer = undefined;
     const { store, auth } = backend;
     const versions = { server: '2.3.8', cluster: '2.3.0' };
-    const change = { store, auth, versions, write: backend.write };
-    await using served = await serve(change, undefined, hasher);
+    const overrides = { store, auth, versions, write: backend.write };
+    await using served = await serve(overrides, undefined, hasher);
     const headers = asRoot;
 
     const key = await exchange(served.url, { method: 'DELETE', path: '/v2/keys/a', headers });

@@ -11,7 +11,7 @@ import { get } from '../../support/exchange.js';
 type Limits = Parameters<typeof ClientListeners.bind>[1];
 
 /** Starts a listener that responds to every path, but never finishes the response to /held. */
-async function listening(limits: Partial<Limits>): Promise<{ readonly url: string }> {
+async function startListener(limits: Partial<Limits>): Promise<{ readonly url: string }> {
   const listeners = await ClientListeners.bind([{ host: '127.0.0.1', port: 0, secure: false }], {
     most: 1_000,
     mostPerAddress: 0,
@@ -39,21 +39,21 @@ async function dial(url: string, text: string): Promise<Client> {
 }
 
 /** A socket that appears to be connected from `remoteAddress`, port 9, to `localPort`. */
-function connected(localPort = 1, remoteAddress = '10.0.0.1'): Socket {
-  const ends = { localAddress: '10.0.0.9', localPort, remoteAddress, remotePort: 9 };
+function fakeSocket(localPort = 1, remoteAddress = '10.0.0.1'): Socket {
+  const addresses = { localAddress: '10.0.0.9', localPort, remoteAddress, remotePort: 9 };
   return Object.defineProperties(
     new Socket(),
-    Object.fromEntries(Object.entries(ends).map(([name, value]) => [name, { value }])),
+    Object.fromEntries(Object.entries(addresses).map(([name, value]) => [name, { value }])),
   );
 }
 
-const areGone = (sockets: readonly Socket[]): readonly boolean[] =>
+const destroyedFlags = (sockets: readonly Socket[]): readonly boolean[] =>
   sockets.map(({ destroyed }) => destroyed);
 
-const hold = 'GET /held HTTP/1.1\r\nHost: a\r\n\r\n';
+const heldRequest = 'GET /held HTTP/1.1\r\nHost: a\r\n\r\n';
 
 /** A script that opens `count` connections and prints how many succeeded. It gives up after 10 s. */
-const crowd = `
+const connectManyScript = `
   const [port, count] = process.argv.slice(1).map(Number);
   let up = 0;
   const end = () => { console.log(up); process.exit(); };
@@ -64,20 +64,25 @@ const crowd = `
 
 describe('a burst of connections', () => {
   it('waits in the listen backlog while the server is busy, as in etcd', async () => {
-    const { url } = await listening({});
+    const { url } = await startListener({});
     const { port } = new URL(url);
 
     // This process blocks on the child, so it accepts no connections meanwhile.
-    const up = execFileSync(process.execPath, ['-e', crowd, port, '1000']).toString();
+    const connectedCount = execFileSync(process.execPath, [
+      '-e',
+      connectManyScript,
+      port,
+      '1000',
+    ]).toString();
 
-    expect(Number(up)).toBe(1_000);
+    expect(Number(connectedCount)).toBe(1_000);
   });
 });
 
 describe('the connection limit', () => {
   it('closes the oldest connection with an incomplete request', async () => {
-    const { url } = await listening({ most: 3 });
-    const watch = await dial(url, hold);
+    const { url } = await startListener({ most: 3 });
+    const watch = await dial(url, heldRequest);
     await once(watch.socket, 'data');
     const slow = await dial(url, 'GET / HT');
     const body = 'PUT /held HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n1';
@@ -85,28 +90,28 @@ describe('the connection limit', () => {
 
     const first = await get(url, '/');
     await slow.closed;
-    const leftThen = [watch, slowBody].map(({ socket }) => socket.destroyed);
-    await once((await dial(url, hold)).socket, 'data');
+    const destroyedAfterFirst = [watch, slowBody].map(({ socket }) => socket.destroyed);
+    await once((await dial(url, heldRequest)).socket, 'data');
     const second = await get(url, '/');
     await slowBody.closed;
 
     expect([first.body, second.body]).toEqual(['here', 'here']);
-    expect(leftThen).toEqual([false, false]);
+    expect(destroyedAfterFirst).toEqual([false, false]);
     expect(watch.socket.destroyed).toBe(false);
   });
 
   it('evicts one connection for each new one in a burst', () => {
     const connections = new Connections({ most: 2, mostPerAddress: 0 });
-    const sockets = [1, 2, 3, 4, 5].map((port) => connected(port));
+    const sockets = [1, 2, 3, 4, 5].map((port) => fakeSocket(port));
 
     for (const socket of sockets) connections.add(socket);
 
-    expect(areGone(sockets)).toEqual([true, true, true, false, false]);
+    expect(destroyedFlags(sockets)).toEqual([true, true, true, false, false]);
   });
 
   it('keeps a connection whose watch was pipelined after another request', async () => {
-    const { url } = await listening({ most: 1 });
-    const client = await dial(url, `GET / HTTP/1.1\r\nHost: a\r\n\r\n${hold}`);
+    const { url } = await startListener({ most: 1 });
+    const client = await dial(url, `GET / HTTP/1.1\r\nHost: a\r\n\r\n${heldRequest}`);
     while (client.text.split('HTTP/1.1 200').length < 3) await once(client.socket, 'data');
 
     await expect(get(url, '/')).rejects.toThrow(/ECONNRESET|socket hang up/);
@@ -115,22 +120,22 @@ describe('the connection limit', () => {
   });
 
   it('evicts a client that got its response before its request was complete', async () => {
-    const { url } = await listening({ most: 1 });
+    const { url } = await startListener({ most: 1 });
     const body = 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1';
-    const early = await dial(url, body);
-    while (!early.text.endsWith('here')) await once(early.socket, 'data');
-    early.socket.write('2');
+    const client = await dial(url, body);
+    while (!client.text.endsWith('here')) await once(client.socket, 'data');
+    client.socket.write('2');
 
     const next = await get(url, '/');
 
-    await early.closed;
+    await client.closed;
     expect(next.body).toBe('here');
   });
 
   it('tells apart TLS connections from the same remote port to different local ports', () => {
     const connections = new Connections({ most: 2, mostPerAddress: 0 });
-    const sockets = [connected(1), connected(2), connected(3)];
-    const secure = connected(1);
+    const sockets = [fakeSocket(1), fakeSocket(2), fakeSocket(3)];
+    const secure = fakeSocket(1);
 
     for (const socket of sockets.slice(0, 2)) connections.add(socket);
     connections.secured(secure);
@@ -138,21 +143,21 @@ describe('the connection limit', () => {
     connections.asked(request, new ServerResponse(request));
     connections.add(sockets[2]!);
 
-    expect(areGone(sockets)).toEqual([false, true, false]);
+    expect(destroyedFlags(sockets)).toEqual([false, true, false]);
   });
 
   it('counts the IPv6 addresses of one /64 network as one client', () => {
     const connections = new Connections({ most: 9, mostPerAddress: 1 });
-    const from = ['2001:db8::1', '2001:db8::2:3', '2001:db8:0:1::1', '::1', '::ffff:10.0.0.1'];
-    const sockets = [...from, '::ffff:10.0.0.2'].map((address) => connected(1, address));
+    const addresses = ['2001:db8::1', '2001:db8::2:3', '2001:db8:0:1::1', '::1', '::ffff:10.0.0.1'];
+    const sockets = [...addresses, '::ffff:10.0.0.2'].map((address) => fakeSocket(1, address));
 
     for (const socket of sockets) connections.add(socket);
 
-    expect(areGone(sockets)).toEqual([false, true, false, false, false, false]);
+    expect(destroyedFlags(sockets)).toEqual([false, true, false, false, false, false]);
   });
 
   it('rejects a second connection from an address until the first has closed', async () => {
-    const { url } = await listening({ mostPerAddress: 1 });
+    const { url } = await startListener({ mostPerAddress: 1 });
     const first = await dial(url, 'GET / HT');
 
     await expect(get(url, '/')).rejects.toThrow(/ECONNRESET|socket hang up/);
@@ -160,8 +165,8 @@ describe('the connection limit', () => {
     await first.closed;
 
     // The server notices the close slightly later.
-    let answer = await get(url, '/').catch(() => undefined);
-    while (answer === undefined) answer = await get(url, '/').catch(() => undefined);
-    expect(answer.body).toBe('here');
+    let response = await get(url, '/').catch(() => undefined);
+    while (response === undefined) response = await get(url, '/').catch(() => undefined);
+    expect(response.body).toBe('here');
   });
 });

@@ -11,14 +11,17 @@ import { startSingleMember } from '../../support/member.js';
 import type { TestMember } from '../../support/member.js';
 
 let strict: TestMember;
-let lax: TestMember;
+let lenient: TestMember;
 
 beforeAll(async () => {
-  [strict, lax] = await Promise.all([startSingleMember(['-strict-requests']), startSingleMember()]);
+  [strict, lenient] = await Promise.all([
+    startSingleMember(['-strict-requests']),
+    startSingleMember(),
+  ]);
 });
 afterAll(async () => {
   await strict[Symbol.asyncDispose]();
-  await lax[Symbol.asyncDispose]();
+  await lenient[Symbol.asyncDispose]();
 });
 
 function put(type: string | undefined, body: string, query = ''): Asked {
@@ -26,7 +29,7 @@ function put(type: string | undefined, body: string, query = ''): Asked {
   return { method: 'PUT', path: `/v2/keys/doubt${query}`, headers, body };
 }
 
-const doubtful: readonly (readonly [string, Asked, number, number, string])[] = [
+const suspiciousCases: readonly (readonly [string, Asked, number, number, string])[] = [
   [
     'a body whose content type is not a form',
     put('application/json', '{"value":"secret"}'),
@@ -58,12 +61,12 @@ const doubtful: readonly (readonly [string, Asked, number, number, string])[] = 
 ];
 
 describe('a suspicious request', () => {
-  it.each(doubtful)(
+  it.each(suspiciousCases)(
     'is rejected with -strict-requests: %s',
-    async (_what, asked, status, code, cause) => {
-      const answer = await exchange(strict.url, asked);
+    async (_label, request, status, code, cause) => {
+      const response = await exchange(strict.url, request);
 
-      expect([answer.status, parsed(answer).errorCode, parsed(answer).cause]).toEqual([
+      expect([response.status, parsed(response).errorCode, parsed(response).cause]).toEqual([
         status,
         code,
         cause,
@@ -73,44 +76,44 @@ describe('a suspicious request', () => {
   );
 
   it('is rejected in strict mode even if the parameter resembles no known one', async () => {
-    const answer = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
+    const response = await exchange(strict.url, put(formType, 'value=a&b', '?x=1'));
 
-    expect(parsed(answer).cause).toBe('unknown parameter "x"');
+    expect(parsed(response).cause).toBe('unknown parameter "x"');
   });
 
   it('is handled as in etcd by default, and logged once a minute without its values', async () => {
-    for (const [, asked] of [...doubtful, ...doubtful]) {
-      expect([200, 201]).toContain((await exchange(lax.url, asked)).status);
+    for (const [, request] of [...suspiciousCases, ...suspiciousCases]) {
+      expect([200, 201]).toContain((await exchange(lenient.url, request)).status);
     }
-    await exchange(lax.url, put(formType, 'value=a&secret'));
+    await exchange(lenient.url, put(formType, 'value=a&secret'));
 
-    const said = lax.log.lines.filter(({ level }) => level === 'warn');
-    expect(said.map(({ message, fields }) => [message, fields])).toEqual(
-      [doubtful[0], doubtful[2]].map((one) => [
+    const warnings = lenient.log.lines.filter(({ level }) => level === 'warn');
+    expect(warnings.map(({ message, fields }) => [message, fields])).toEqual(
+      [suspiciousCases[0], suspiciousCases[2]].map((testCase) => [
         'part of a request was ignored; use -strict-requests to reject such requests',
-        { path: '/v2/keys/doubt', why: one?.[4] },
+        { path: '/v2/keys/doubt', why: testCase?.[4] },
       ]),
     );
   });
 
   it('has only its first parameter names checked, because a form may have millions', () => {
     const log = new RecordingLog();
-    const doubts = new Doubts({ strict: false, clock: new ManualClock(), logger: log });
-    let read = 0;
+    const suspiciousRequests = new Doubts({ strict: false, clock: new ManualClock(), logger: log });
+    let namesRead = 0;
     function* names(): Generator<string> {
-      while (read < 10_000) yield `x${(read += 1)}`;
+      while (namesRead < 10_000) yield `x${(namesRead += 1)}`;
     }
 
-    doubts.ofNames(new IncomingMessage(new Socket()), names());
+    suspiciousRequests.ofNames(new IncomingMessage(new Socket()), names());
 
-    expect(read).toBeLessThan(100);
+    expect(namesRead).toBeLessThan(100);
   });
 
   it('is not reported for an empty body, with a JSON type or a form type with a charset', async () => {
     const types = ['application/json', `${formType}; charset=utf-8`];
 
-    const answers = await Promise.all(types.map((type) => exchange(strict.url, put(type, ''))));
+    const responses = await Promise.all(types.map((type) => exchange(strict.url, put(type, ''))));
 
-    expect(answers.map(({ status }) => status).sort()).toEqual([200, 201]);
+    expect(responses.map(({ status }) => status).sort()).toEqual([200, 201]);
   });
 });

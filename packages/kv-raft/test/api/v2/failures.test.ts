@@ -5,7 +5,7 @@ import type { MemberRefusal, RequestFailure } from '../../../src/member/backend.
 import { exchange, get } from '../../support/exchange.js';
 import { serve } from '../../support/served-backend.js';
 
-const causes: readonly (readonly [RequestFailure, string])[] = [
+const failureCases: readonly (readonly [RequestFailure, string])[] = [
   ['E_RAFT_TIMEOUT', 'etcdserver: request timed out'],
   [
     'E_RAFT_TIMEOUT_LEADER_FAILED',
@@ -23,39 +23,42 @@ const causes: readonly (readonly [RequestFailure, string])[] = [
 ];
 
 describe('a request that fails in the member', () => {
-  it.each(causes)('returns 500 with code 300 and the cause for %s', async (failure, cause) => {
-    const outcome = { ok: false, failure } as const;
-    await using server = await serve({
-      write: () => Promise.resolve(outcome),
-      readBarrier: () => Promise.resolve(outcome),
-    });
+  it.each(failureCases)(
+    'returns 500 with code 300 and the cause for %s',
+    async (failure, cause) => {
+      const outcome = { ok: false, failure } as const;
+      await using server = await serve({
+        write: () => Promise.resolve(outcome),
+        readBarrier: () => Promise.resolve(outcome),
+      });
 
-    const written = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
-    const read = await get(server.url, '/v2/keys/a?quorum=true');
+      const written = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+      const read = await get(server.url, '/v2/keys/a?quorum=true');
 
-    const body = `{"errorCode":300,"message":"Raft Internal Error","cause":"${cause}","index":0}\n`;
-    expect([written.status, written.body]).toEqual([500, body]);
-    expect([read.status, read.body]).toEqual([500, body]);
-    expect(written.headers['x-etcd-index']).toBe('0');
-  });
+      const body = `{"errorCode":300,"message":"Raft Internal Error","cause":"${cause}","index":0}\n`;
+      expect([written.status, written.body]).toEqual([500, body]);
+      expect([read.status, read.body]).toEqual([500, body]);
+      expect(written.headers['x-etcd-index']).toBe('0');
+    },
+  );
 
   it('returns 503 for E_RAFT_REMOVED, to show that it was not executed', async () => {
     await using server = await serve({
       write: () => Promise.resolve({ ok: false, failure: 'E_RAFT_REMOVED' }),
     });
 
-    const answer = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+    const response = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
-    expect(answer.status).toBe(503);
-    expect(answer.body).toContain('"cause":"etcdserver: server stopped"');
+    expect(response.status).toBe(503);
+    expect(response.body).toContain('"cause":"etcdserver: server stopped"');
   });
 
   it('returns a generic 500 for an internal error, and logs the details', async () => {
     await using server = await serve({ write: () => Promise.reject(new Error('secret detail')) });
 
-    const answer = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
+    const response = await exchange(server.url, { method: 'PUT', path: '/v2/keys/a?value=1' });
 
-    expect([answer.status, answer.body]).toEqual([500, 'Internal Server Error\n']);
+    expect([response.status, response.body]).toEqual([500, 'Internal Server Error\n']);
     expect(server.log.lines.at(-1)).toMatchObject({
       level: 'error',
       fields: { error: 'secret detail' },
@@ -64,7 +67,7 @@ describe('a request that fails in the member', () => {
 });
 
 describe('a rejected membership change', () => {
-  const refusals: readonly (readonly [MemberRefusal, number, string])[] = [
+  const rejectionCases: readonly (readonly [MemberRefusal, number, string])[] = [
     [{ kind: 'id-exists' }, 409, 'etcdserver: ID exists'],
     [{ kind: 'peer-url-exists' }, 409, 'etcdserver: peerURL exists'],
     [{ kind: 'not-found' }, 404, 'No such member: ab'],
@@ -73,32 +76,35 @@ describe('a rejected membership change', () => {
     [{ kind: 'failed', failure: 'E_RAFT_NO_LEADER' }, 500, 'etcdserver: no leader'],
   ];
 
-  it.each(refusals)('maps %j to status %d and message %j', async (refusal, status, message) => {
-    const asked: string[] = [];
-    await using server = await serve({
-      updateMember: (id) => {
-        asked.push(id);
-        return Promise.resolve({ ok: false, refusal });
-      },
-    });
+  it.each(rejectionCases)(
+    'maps %j to status %d and message %j',
+    async (rejection, status, message) => {
+      const requestedIds: string[] = [];
+      await using server = await serve({
+        updateMember: (id) => {
+          requestedIds.push(id);
+          return Promise.resolve({ ok: false, refusal: rejection });
+        },
+      });
 
-    const answer = await exchange(server.url, {
-      method: 'PUT',
-      path: '/v2/members/AB',
-      headers: { 'Content-Type': 'application/json' },
-      body: '{"peerURLs":["http://127.0.0.1:1"]}',
-    });
+      const response = await exchange(server.url, {
+        method: 'PUT',
+        path: '/v2/members/AB',
+        headers: { 'Content-Type': 'application/json' },
+        body: '{"peerURLs":["http://127.0.0.1:1"]}',
+      });
 
-    expect([answer.status, answer.body]).toEqual([status, JSON.stringify({ message })]);
-    expect(asked).toEqual(['ab']);
-  });
+      expect([response.status, response.body]).toEqual([status, JSON.stringify({ message })]);
+      expect(requestedIds).toEqual(['ab']);
+    },
+  );
 
   it('returns 410 when deleting a member that was already removed', async () => {
     await using server = await serve({});
 
-    const answer = await exchange(server.url, { method: 'DELETE', path: '/v2/members/00ab' });
+    const response = await exchange(server.url, { method: 'DELETE', path: '/v2/members/00ab' });
 
-    expect([answer.status, answer.body]).toEqual([
+    expect([response.status, response.body]).toEqual([
       410,
       '{"message":"Member permanently removed: ab"}',
     ]);
@@ -109,13 +115,13 @@ describe('a member without a leader', () => {
   it('reports that on its status endpoints, and still serves reads', async () => {
     await using server = await serve({});
 
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       ['/v2/members/leader', '/v2/stats/leader', '/health', '/version', '/v2/keys'].map((path) =>
         get(server.url, path),
       ),
     );
 
-    expect(answers.map(({ status, body }) => [status, body])).toEqual([
+    expect(responses.map(({ status, body }) => [status, body])).toEqual([
       [503, '{"message":"During election"}'],
       [403, '{"message":"not current leader"}'],
       [503, '{"health":"false"}\n'],
@@ -127,17 +133,17 @@ describe('a member without a leader', () => {
   it('reports itself unhealthy even if the read barrier never completes', async () => {
     await using server = await serve({ readBarrier: () => new Promise(() => undefined) });
 
-    const answer = await get(server.url, '/health');
+    const response = await get(server.url, '/health');
 
-    expect(answer.status).toBe(503);
+    expect(response.status).toBe(503);
   });
 
   it('reports its stats with an empty leader, and omits zero rates', async () => {
     await using server = await serve({});
 
-    const answer = await get(server.url, '/v2/stats/self');
+    const response = await get(server.url, '/v2/stats/self');
 
-    expect(answer.body).toBe(
+    expect(response.body).toBe(
       '{"name":"n","id":"a1","state":"StateFollower","startTime":"1970-01-01T00:00:00Z",' +
         '"leaderInfo":{"leader":"","uptime":"0s","startTime":"0001-01-01T00:00:00Z"},' +
         '"recvAppendRequestCnt":0,"sendAppendRequestCnt":0,"sendPkgRate":1.5}',

@@ -15,10 +15,10 @@ import { randomRequest } from '../../fuzz/requests.js';
 import type { Asked } from '../../support/exchange.js';
 import { startSingleMember } from '../../support/member.js';
 
-const requests = Number(process.env['FUZZ_REQUESTS'] ?? 500);
+const requestCount = Number(process.env['FUZZ_REQUESTS'] ?? 500);
 const seed = Number(process.env['FUZZ_SEED'] ?? randomPrng().below(2 ** 31));
 
-type Place = {
+type TestServer = {
   readonly port: number;
   /** The requests that the fast path handled, and those that Node's server handled. */
   readonly short: WholeRequest[];
@@ -36,27 +36,27 @@ type Place = {
 const idleMs = 60_000;
 
 /** Starts a server whose response body is "short" on the fast path, and "long" through Node. */
-async function listening(answerer: Partial<Answerer> = {}): Promise<Place> {
-  const place = {
+async function startServer(handler: Partial<Answerer> = {}): Promise<TestServer> {
+  const fixture = {
     short: [] as WholeRequest[],
     long: [] as string[],
     timeoutsMs: [] as (number | undefined)[],
   };
-  let isDraining = answerer.isDraining ?? false;
-  let left = 0;
-  const path = new FastPath({
+  let isDraining = handler.isDraining ?? false;
+  let flushedCount = 0;
+  const fastPath = new FastPath({
     onAsked: () => undefined,
-    onAnswered: () => (left += 1),
+    onAnswered: () => (flushedCount += 1),
     idleMs,
   });
-  const answer = { status: 200, headers: [], body: 'short' };
-  path.serve(
+  const fastResponse = { status: 200, headers: [], body: 'short' };
+  fastPath.serve(
     {
       answer(request) {
-        place.short.push(request);
-        return answer;
+        fixture.short.push(request);
+        return fastResponse;
       },
-      ...answerer,
+      ...handler,
       get isDraining() {
         return isDraining;
       },
@@ -64,14 +64,14 @@ async function listening(answerer: Partial<Answerer> = {}): Promise<Place> {
     systemClock,
   );
   const server = createServer((request, response) => {
-    place.long.push(`${request.method} ${request.url}`);
+    fixture.long.push(`${request.method} ${request.url}`);
     request.resume().on('end', () => response.end('long'));
   });
   const sockets: Socket[] = [];
   inFrontOfNode(server, (socket, toNode) => {
     sockets.push(socket);
-    path.take(socket, (bytes) => {
-      place.timeoutsMs.push(socket.timeout);
+    fastPath.take(socket, (bytes) => {
+      fixture.timeoutsMs.push(socket.timeout);
       giveToNode(socket, bytes, toNode);
     });
   });
@@ -82,9 +82,9 @@ async function listening(answerer: Partial<Answerer> = {}): Promise<Place> {
     server.closeAllConnections();
   });
   return {
-    ...place,
+    ...fixture,
     port: (server.address() as AddressInfo).port,
-    left: () => left,
+    left: () => flushedCount,
     drain: () => {
       isDraining = true;
     },
@@ -122,84 +122,84 @@ class Client {
 }
 
 const mebibyte = 1024 * 1024;
-const get = 'GET /v2/keys/a?quorum=true HTTP/1.1\r\nHost: a\r\n\r\n';
-const put = 'PUT /v2/keys/a HTTP/1.1\r\nHost: a\r\nContent-Length: 7\r\n\r\nvalue=1';
+const getRequest = 'GET /v2/keys/a?quorum=true HTTP/1.1\r\nHost: a\r\n\r\n';
+const putRequest = 'PUT /v2/keys/a HTTP/1.1\r\nHost: a\r\nContent-Length: 7\r\n\r\nvalue=1';
 
 describe('a connection', () => {
   it('stays on the fast path while its requests are complete and simple', async () => {
-    const place = await listening();
-    const client = new Client(place.port);
+    const fixture = await startServer();
+    const client = new Client(fixture.port);
 
-    client.send(get);
+    client.send(getRequest);
     await client.answers(1);
-    client.send(put);
+    client.send(putRequest);
     await client.answers(2);
 
-    expect(place.short.map(({ method, url, body }) => [method, url, body.toString()])).toEqual([
+    expect(fixture.short.map(({ method, url, body }) => [method, url, body.toString()])).toEqual([
       ['GET', '/v2/keys/a?quorum=true', ''],
       ['PUT', '/v2/keys/a', 'value=1'],
     ]);
-    expect(place.long).toEqual([]);
+    expect(fixture.long).toEqual([]);
   });
 
   it.each([
     ['another path', 'GET /version HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['another method', 'HEAD /v2/keys/a HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['HTTP/1.0', 'GET /v2/keys/a HTTP/1.0\r\nHost: a\r\n\r\n'],
-    ['an unknown header', get.replace('Host', 'Cookie: b\r\nHost')],
-    ['Connection: close', get.replace('Host', 'Connection: close\r\nHost')],
-    ['a duplicate header', get.replace('Host', 'Accept: b\r\nAccept: c\r\nHost')],
-    ['a GET with a body', put.replace('PUT', 'GET')],
+    ['an unknown header', getRequest.replace('Host', 'Cookie: b\r\nHost')],
+    ['Connection: close', getRequest.replace('Host', 'Connection: close\r\nHost')],
+    ['a duplicate header', getRequest.replace('Host', 'Accept: b\r\nAccept: c\r\nHost')],
+    ['a GET with a body', putRequest.replace('PUT', 'GET')],
     [
       'chunked encoding',
-      `${put.replace('Content-Length: 7', 'Transfer-Encoding: chunked').replace('value=1', '0')}\r\n\r\n`,
+      `${putRequest.replace('Content-Length: 7', 'Transfer-Encoding: chunked').replace('value=1', '0')}\r\n\r\n`,
     ],
-  ])('falls back to Node on %s', async (_what, bytes) => {
-    const place = await listening();
-    const client = new Client(place.port);
-    client.send(get);
+  ])('falls back to Node on %s', async (_label, bytes) => {
+    const fixture = await startServer();
+    const client = new Client(fixture.port);
+    client.send(getRequest);
     await client.answers(1);
 
     client.send(bytes);
     if (!/HEAD/.test(bytes)) await client.answers(2);
 
-    await expect.poll(() => place.long).toEqual([bytes.split(' ', 2).join(' ')]);
-    expect(place.short).toHaveLength(1);
+    await expect.poll(() => fixture.long).toEqual([bytes.split(' ', 2).join(' ')]);
+    expect(fixture.short).toHaveLength(1);
   });
 
   it('has its timeout cleared when it leaves the fast path', async () => {
-    const place = await listening();
-    const client = new Client(place.port);
+    const fixture = await startServer();
+    const client = new Client(fixture.port);
 
     client.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
     await client.answers(1);
 
-    expect(place.timeoutsMs).toEqual([0]);
+    expect(fixture.timeoutsMs).toEqual([0]);
   });
 
   it('passes a partial request to Node intact, after serving the requests before it', async () => {
-    const place = await listening();
-    const client = new Client(place.port);
+    const fixture = await startServer();
+    const client = new Client(fixture.port);
 
-    client.send(get + put.slice(0, -3));
+    client.send(getRequest + putRequest.slice(0, -3));
     expect(await client.answers(1)).toEqual(['short']);
-    client.send(put.slice(-3) + get);
+    client.send(putRequest.slice(-3) + getRequest);
 
     expect(await client.answers(3)).toEqual(['short', 'long', 'long']);
-    expect(place.long).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
+    expect(fixture.long).toEqual(['PUT /v2/keys/a', 'GET /v2/keys/a?quorum=true']);
   });
 
   it('gets one write of responses for requests that arrive in one chunk', async () => {
-    const place = await listening();
-    const client = new Client(place.port);
-    const pieces: string[] = [];
-    client.socket.on('data', (bytes: Buffer) => pieces.push(bytes.toString()));
+    const fixture = await startServer();
+    const client = new Client(fixture.port);
+    const chunks: string[] = [];
+    client.socket.on('data', (bytes: Buffer) => chunks.push(bytes.toString()));
 
-    client.send(get + put + get);
+    client.send(getRequest + putRequest + getRequest);
 
     expect(await client.answers(3)).toEqual(['short', 'short', 'short']);
-    expect(pieces).toHaveLength(1);
-    expect(place.short.map(({ method, body }) => method + body.toString())).toEqual([
+    expect(chunks).toHaveLength(1);
+    expect(fixture.short.map(({ method, body }) => method + body.toString())).toEqual([
       'GET',
       'PUTvalue=1',
       'GET',
@@ -207,163 +207,171 @@ describe('a connection', () => {
   });
 
   it('gets responses in request order across both paths', async () => {
-    const answers: (() => void)[] = [];
-    const place = await listening({
+    const responders: (() => void)[] = [];
+    const fixture = await startServer({
       answer: () =>
         new Promise((resolve) => {
-          answers.push(() => resolve({ status: 200, headers: [], body: 'late' }));
+          responders.push(() => resolve({ status: 200, headers: [], body: 'late' }));
         }),
     });
-    const client = new Client(place.port);
-    client.send(put);
-    await expect.poll(() => answers.length).toBe(1);
+    const client = new Client(fixture.port);
+    client.send(putRequest);
+    await expect.poll(() => responders.length).toBe(1);
 
-    client.send(get.replace('Host', 'Cookie: b\r\nHost'));
-    const other = new Client(place.port);
+    client.send(getRequest.replace('Host', 'Cookie: b\r\nHost'));
+    const other = new Client(fixture.port);
     other.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
     await other.answers(1);
-    answers[0]?.();
+    responders[0]?.();
 
     expect(await client.answers(2)).toEqual(['late', 'long']);
   });
 
   it('closes after the response if the member is draining or the client has half-closed', async () => {
-    const place = await listening({ isDraining: true });
-    const client = new Client(place.port);
-    client.send(get);
+    const fixture = await startServer({ isDraining: true });
+    const client = new Client(fixture.port);
+    client.send(getRequest);
     await once(client.socket, 'end');
     expect(client.text).toContain('\r\nConnection: close\r\n');
 
-    const calm = await listening();
-    const silent = new Client(calm.port);
-    silent.socket.end(get);
-    await once(silent.socket, 'end');
-    expect(silent.text).toContain('short');
+    const idleFixture = await startServer();
+    const halfClosedClient = new Client(idleFixture.port);
+    halfClosedClient.socket.end(getRequest);
+    await once(halfClosedClient.socket, 'end');
+    expect(halfClosedClient.text).toContain('short');
   });
 });
 
 /** A handler whose responses the test sends by calling `responders`. */
-function byHand(): {
+function manualResponses(): {
   readonly tell: ((body?: string) => void)[];
   readonly answer: Answerer['answer'];
 } {
-  const tell: ((body?: string) => void)[] = [];
-  const answer = (): Promise<Answer> =>
+  const responders: ((body?: string) => void)[] = [];
+  const respond = (): Promise<Answer> =>
     new Promise((resolve) => {
-      tell.push((body = 'late') => resolve({ status: 200, headers: [], body }));
+      responders.push((body = 'late') => resolve({ status: 200, headers: [], body }));
     });
-  return { tell, answer };
+  return { tell: responders, answer: respond };
 }
 
 describe('a request pipelined after a pending one', () => {
   it('gets a response even if the client has half-closed', async () => {
-    const { tell, answer } = byHand();
-    const place = await listening({ answer });
-    const client = new Client(place.port);
-    client.send(put);
-    await expect.poll(() => tell.length).toBe(1);
+    const { tell: responders, answer: respond } = manualResponses();
+    const fixture = await startServer({ answer: respond });
+    const client = new Client(fixture.port);
+    client.send(putRequest);
+    await expect.poll(() => responders.length).toBe(1);
 
-    client.socket.end(get);
-    await allIsRead(place);
-    tell[0]?.();
-    await expect.poll(() => tell.length).toBe(2);
-    tell[1]?.();
+    client.socket.end(getRequest);
+    await waitUntilReceived(fixture);
+    responders[0]?.();
+    await expect.poll(() => responders.length).toBe(2);
+    responders[1]?.();
     await once(client.socket, 'close');
 
     expect(client.text.match(/late/g)).toHaveLength(2);
   });
 
   it('is not executed if the connection closes after the first response', async () => {
-    const { tell, answer } = byHand();
-    const place = await listening({ answer });
-    const client = new Client(place.port);
-    client.send(put);
-    await expect.poll(() => tell.length).toBe(1);
+    const { tell: responders, answer: respond } = manualResponses();
+    const fixture = await startServer({ answer: respond });
+    const client = new Client(fixture.port);
+    client.send(putRequest);
+    await expect.poll(() => responders.length).toBe(1);
 
-    client.send(put);
-    await allIsRead(place);
-    place.drain();
-    tell[0]?.();
+    client.send(putRequest);
+    await waitUntilReceived(fixture);
+    fixture.drain();
+    responders[0]?.();
     await once(client.socket, 'close');
 
     expect(client.text).toContain('late');
-    expect(tell).toHaveLength(1);
+    expect(responders).toHaveLength(1);
   });
 
   it('is not executed while the client is not reading', async () => {
-    const { tell, answer } = byHand();
-    const place = await listening({ answer });
-    const client = new Client(place.port);
+    const { tell: responders, answer: respond } = manualResponses();
+    const fixture = await startServer({ answer: respond });
+    const client = new Client(fixture.port);
     client.socket.pause();
-    client.send(put);
-    await expect.poll(() => tell.length).toBe(1);
+    client.send(putRequest);
+    await expect.poll(() => responders.length).toBe(1);
 
     // More than the kernel's socket buffers hold.
     const bytes = 16 * 1024 * 1024;
-    client.send(put);
-    await allIsRead(place);
-    tell[0]?.('x'.repeat(bytes));
-    await allIsRead(place);
-    expect([tell.length, place.left()]).toEqual([1, 0]);
+    client.send(putRequest);
+    await waitUntilReceived(fixture);
+    responders[0]?.('x'.repeat(bytes));
+    await waitUntilReceived(fixture);
+    expect([responders.length, fixture.left()]).toEqual([1, 0]);
 
     client.socket.resume();
-    const heard = { timeout: 30_000 };
-    await expect.poll(() => [tell.length, place.left()], heard).toEqual([2, 1]);
+    const pollOptions = { timeout: 30_000 };
+    await expect.poll(() => [responders.length, fixture.left()], pollOptions).toEqual([2, 1]);
   });
 
   it('keeps its order among thousands that arrive at once', async () => {
-    const { tell, answer } = byHand();
-    const asked: string[] = [];
-    const place = await listening({
-      answer: (request, makeReader) => {
-        asked.push(request.url);
-        const isQuick = request.method === 'GET';
-        return isQuick ? { status: 200, headers: [], body: 'short' } : answer(request, makeReader);
+    const { tell: responders, answer: respond } = manualResponses();
+    const handledUrls: string[] = [];
+    const fixture = await startServer({
+      answer: (request, createReader) => {
+        handledUrls.push(request.url);
+        const isImmediate = request.method === 'GET';
+        return isImmediate
+          ? { status: 200, headers: [], body: 'short' }
+          : respond(request, createReader);
       },
     });
-    const client = new Client(place.port);
+    const client = new Client(fixture.port);
     const urls = Array.from({ length: 3_000 }, (_, i) => `/v2/keys/${i}`);
-    const all = urls.map((url) => get.replace(/\/v2\S+/, url));
+    const rawRequests = urls.map((url) => getRequest.replace(/\/v2\S+/, url));
 
-    client.send([...all.slice(0, 10), put, ...all.slice(10)].join(''));
+    client.send([...rawRequests.slice(0, 10), putRequest, ...rawRequests.slice(10)].join(''));
     await client.answers(10);
-    await allIsRead(place);
-    expect([tell.length, asked.length]).toEqual([1, 11]);
-    tell[0]?.();
-    const answers = await client.answers(3_001);
+    await waitUntilReceived(fixture);
+    expect([responders.length, handledUrls.length]).toEqual([1, 11]);
+    responders[0]?.();
+    const bodies = await client.answers(3_001);
 
-    expect(answers.indexOf('late')).toBe(10);
+    expect(bodies.indexOf('late')).toBe(10);
     // If a request was split across TCP reads, Node handled it and all later ones.
-    const long = place.long.slice(1).map((line) => line.replace('GET ', ''));
-    expect([...asked, ...long].filter((url) => url !== '/v2/keys/a')).toEqual(urls);
+    const nodeUrls = fixture.long.slice(1).map((line) => line.replace('GET ', ''));
+    expect([...handledUrls, ...nodeUrls].filter((url) => url !== '/v2/keys/a')).toEqual(urls);
   });
 });
 
 /** Waits for a round trip on another connection, so that earlier data has reached the server. */
-async function allIsRead({ port }: Place): Promise<void> {
+async function waitUntilReceived({ port }: TestServer): Promise<void> {
   const other = new Client(port);
   other.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
   await other.answers(1);
 }
 
 /** Returns the raw status, headers and body, with the headers that always differ masked. */
-function ask(url: string, { method, path, headers, body }: Asked, more: object): Promise<unknown> {
+function sendRequest(
+  url: string,
+  { method, path, headers, body }: Asked,
+  extraHeaders: object,
+): Promise<unknown> {
   const { hostname: host, port } = new URL(url);
   const length = body === undefined ? {} : { 'Content-Length': Buffer.byteLength(body) };
   return new Promise((resolve, reject) => {
-    const asked = httpRequest({
+    const request = httpRequest({
       host,
       port,
       method,
       path,
       agent: false,
-      headers: { Connection: 'keep-alive', ...headers, ...length, ...more },
+      headers: { Connection: 'keep-alive', ...headers, ...length, ...extraHeaders },
     });
-    asked.on('error', reject);
-    asked.on('response', (response) => {
+    request.on('error', reject);
+    request.on('response', (response) => {
       const { statusCode, rawHeaders } = response;
-      const names = /^(date|x-etcd-cluster-id|x-raft-index|x-raft-term)$/i;
-      const head = rawHeaders.map((text, i) => (names.test(rawHeaders[i - 1] ?? '') ? '*' : text));
+      const volatileHeaders = /^(date|x-etcd-cluster-id|x-raft-index|x-raft-term)$/i;
+      const head = rawHeaders.map((text, i) =>
+        volatileHeaders.test(rawHeaders[i - 1] ?? '') ? '*' : text,
+      );
       let text = '';
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => (text += chunk));
@@ -375,14 +383,14 @@ function ask(url: string, { method, path, headers, body }: Asked, more: object):
       // For a watch, compare only the head.
       if (method === 'GET' && path.includes('wait') && statusCode === 200) done();
     });
-    asked.end(body);
+    request.end(body);
   });
 }
 
 describe('a watch', () => {
-  const watch = (query: string, more = ''): string =>
-    `GET /v2/keys/a?${query} HTTP/1.1\r\nHost: a\r\n${more}\r\n`;
-  const set = (url: string, value: string): Promise<Response> =>
+  const watchRequest = (query: string, extraHeaders = ''): string =>
+    `GET /v2/keys/a?${query} HTTP/1.1\r\nHost: a\r\n${extraHeaders}\r\n`;
+  const setKey = (url: string, value: string): Promise<Response> =>
     fetch(`${url}/v2/keys/a`, { method: 'PUT', body: new URLSearchParams({ value }) });
 
   it.each(['wait=true', 'wait=true&stream=true'])(
@@ -390,100 +398,100 @@ describe('a watch', () => {
     async (query) => {
       await using member = await startSingleMember();
       const port = Number(new URL(member.url).port);
-      const [short, long] = [new Client(port), new Client(port)];
-      short.send(watch(query));
-      long.send(watch(query, 'Cookie: a=b\r\n'));
-      for (const client of [short, long]) await once(client.socket, 'data');
+      const [fast, viaNode] = [new Client(port), new Client(port)];
+      fast.send(watchRequest(query));
+      viaNode.send(watchRequest(query, 'Cookie: a=b\r\n'));
+      for (const client of [fast, viaNode]) await once(client.socket, 'data');
 
-      await set(member.url, 'first');
-      await set(member.url, 'second');
-      const last = query.includes('stream') ? '"second"' : '"first"';
-      for (const client of [short, long]) {
-        await expect.poll(() => client.text.includes(last)).toBe(true);
+      await setKey(member.url, 'first');
+      await setKey(member.url, 'second');
+      const lastValue = query.includes('stream') ? '"second"' : '"first"';
+      for (const client of [fast, viaNode]) {
+        await expect.poll(() => client.text.includes(lastValue)).toBe(true);
       }
 
       const withoutDate = ({ text }: Client): string => text.replace(/Date: .*/, '');
-      expect(short.text).toContain('Transfer-Encoding: chunked');
-      expect(withoutDate(short)).toBe(withoutDate(long));
+      expect(fast.text).toContain('Transfer-Encoding: chunked');
+      expect(withoutDate(fast)).toBe(withoutDate(viaNode));
     },
   );
 
   it('may idle indefinitely, unless a request is pipelined after it', async () => {
-    const answer: Answerer['answer'] = (_request, makeReader) => {
-      makeReader().begin([]);
+    const respond: Answerer['answer'] = (_request, createReader) => {
+      createReader().begin([]);
       return 'pieces';
     };
-    const place = await listening({ answer });
-    const [silent, other] = [new Client(place.port), new Client(place.port)];
-    for (const client of [silent, other]) {
-      client.send(watch('wait=true'));
+    const fixture = await startServer({ answer: respond });
+    const [idleWatcher, pipeliningWatcher] = [new Client(fixture.port), new Client(fixture.port)];
+    for (const client of [idleWatcher, pipeliningWatcher]) {
+      client.send(watchRequest('wait=true'));
       await once(client.socket, 'data');
     }
 
     // Shorten the timeout only now, because on a busy machine the requests may take longer than
     // that to arrive.
-    place.limitIdle(20);
-    other.send(get);
-    await once(other.socket, 'close');
+    fixture.limitIdle(20);
+    pipeliningWatcher.send(getRequest);
+    await once(pipeliningWatcher.socket, 'close');
 
-    expect(silent.socket.closed).toBe(false);
+    expect(idleWatcher.socket.closed).toBe(false);
   });
 
   it("leaves the next request to Node's server after a draining member ends it", async () => {
     const readers: WatchReader[] = [];
-    const answer: Answerer['answer'] = (_request, makeReader) => {
+    const respond: Answerer['answer'] = (_request, createReader) => {
       if (readers.length > 0) return undefined;
-      const reader = makeReader();
+      const reader = createReader();
       readers.push(reader);
       reader.begin([]);
       return 'pieces';
     };
-    const place = await listening({ answer });
-    const client = new Client(place.port);
-    client.send(watch('wait=true'));
+    const fixture = await startServer({ answer: respond });
+    const client = new Client(fixture.port);
+    client.send(watchRequest('wait=true'));
     await once(client.socket, 'data');
 
-    place.drain();
+    fixture.drain();
     readers[0]?.end();
-    client.send(put);
+    client.send(putRequest);
 
     expect(await client.answers(1)).toEqual(['long']);
   });
 
   it('holds back later requests until its lagging client has read everything', async () => {
     const readers: WatchReader[] = [];
-    const { tell, answer: late } = byHand();
-    const answer: Answerer['answer'] = (request, makeReader) => {
-      if (request.method === 'PUT') return late(request, makeReader);
-      const reader = makeReader();
+    const { tell: responders, answer: respondLater } = manualResponses();
+    const respond: Answerer['answer'] = (request, createReader) => {
+      if (request.method === 'PUT') return respondLater(request, createReader);
+      const reader = createReader();
       readers.push(reader);
       reader.begin([]);
       return 'pieces';
     };
-    const place = await listening({ answer });
-    const client = new Client(place.port);
-    client.send(watch('wait=true&stream=true'));
+    const fixture = await startServer({ answer: respond });
+    const client = new Client(fixture.port);
+    client.send(watchRequest('wait=true&stream=true'));
     await once(client.socket, 'data');
     client.socket.pause();
     // More than the kernel's socket buffers hold, so 'drain' fires long after the watch has ended.
     readers[0]?.write(Buffer.alloc(16 * mebibyte, 'x'));
     readers[0]?.end();
-    client.send(put);
-    await allIsRead(place);
-    expect(tell, 'requests handled while the client lags').toHaveLength(0);
+    client.send(putRequest);
+    await waitUntilReceived(fixture);
+    expect(responders, 'requests handled while the client lags').toHaveLength(0);
 
     client.socket.resume();
-    await expect.poll(() => tell.length, { timeout: 30_000 }).toBe(1);
+    await expect.poll(() => responders.length, { timeout: 30_000 }).toBe(1);
   });
 
   it('gets its response before the requests that are pipelined after it', async () => {
     await using member = await startSingleMember();
     const client = new Client(Number(new URL(member.url).port));
-    client.send(watch('wait=true'));
+    client.send(watchRequest('wait=true'));
     await once(client.socket, 'data');
-    client.send(get);
+    client.send(getRequest);
     client.send('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
-    await set(member.url, 'first');
+    await setKey(member.url, 'first');
 
     await expect.poll(() => client.text).toContain('etcdserver');
     const kinds = client.text.match(/"action":"\w+"|"etcdserver"/g);
@@ -495,34 +503,38 @@ it('recognizes a watch whose parameter name is percent-encoded', async () => {
   await using member = await startSingleMember();
   const client = new Client(Number(new URL(member.url).port));
 
-  client.send(get.replace('quorum', 'w%61it'));
+  client.send(getRequest.replace('quorum', 'w%61it'));
   await once(client.socket, 'data');
 
   expect(client.text).toMatch(/^HTTP\/1.1 200 OK\r\n/);
 });
 
 it(
-  `sends the same bytes on both paths (FUZZ_REQUESTS=${requests} FUZZ_SEED=${seed})`,
+  `sends the same bytes on both paths (FUZZ_REQUESTS=${requestCount} FUZZ_SEED=${seed})`,
   {
-    timeout: 60_000 + requests * 60,
+    timeout: 60_000 + requestCount * 60,
   },
   async () => {
-    await using one = await startSingleMember();
-    await using other = await startSingleMember();
+    await using fastMember = await startSingleMember();
+    await using nodeMember = await startSingleMember();
     const prng = seededPrng(seed);
     const differences: unknown[] = [];
 
-    for (let i = 0; i < requests && differences.length < 5; i += 1) {
-      const asked = randomRequest(prng, i);
+    for (let i = 0; i < requestCount && differences.length < 5; i += 1) {
+      const request = randomRequest(prng, i);
       // Skip TTLs, because each member computes expiration times from its own clock.
-      if (!asked.path.startsWith('/v2/keys') || /ttl/.test([asked.path, asked.body].join(' ')))
+      if (
+        !request.path.startsWith('/v2/keys') ||
+        /ttl/.test([request.path, request.body].join(' '))
+      )
         continue;
       // A cookie forces the request through Node's server and changes nothing else.
-      const [short, long] = await Promise.all([
-        ask(one.url, asked, {}),
-        ask(other.url, asked, { Cookie: 'a=b' }),
+      const [fast, viaNode] = await Promise.all([
+        sendRequest(fastMember.url, request, {}),
+        sendRequest(nodeMember.url, request, { Cookie: 'a=b' }),
       ]);
-      if (JSON.stringify(short) !== JSON.stringify(long)) differences.push({ asked, short, long });
+      if (JSON.stringify(fast) !== JSON.stringify(viaNode))
+        differences.push({ asked: request, short: fast, long: viaNode });
     }
 
     expect(differences).toEqual([]);

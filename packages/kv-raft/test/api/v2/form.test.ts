@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseForm, unescape } from '../../../src/api/v2/form.js';
 
-function values(text: string): Record<string, string> {
+function parseValues(text: string): Record<string, string> {
   const result = parseForm(text);
   if (!result.ok) throw new Error(result.message);
   return Object.fromEntries(result.values);
@@ -15,12 +15,12 @@ describe('form and query parsing', () => {
       selector: ([name]) => name,
     });
     fc.assert(
-      fc.property(pairs, (wanted) => {
-        const written = new URLSearchParams(
-          wanted.map(([name, value]): [string, string] => [name, value]),
+      fc.property(pairs, (expected) => {
+        const encoded = new URLSearchParams(
+          expected.map(([name, value]): [string, string] => [name, value]),
         );
 
-        expect(values(written.toString())).toEqual(Object.fromEntries(wanted));
+        expect(parseValues(encoded.toString())).toEqual(Object.fromEntries(expected));
       }),
     );
   });
@@ -35,8 +35,8 @@ describe('form and query parsing', () => {
     ['a=1;b=2&c=3', { a: '1', b: '2', c: '3' }],
     ['a=b=c', { a: 'b=c' }],
     ['a=x+y%2B', { a: 'x y+' }],
-  ])('parses %j as %j', (text, wanted) => {
-    expect(values(text)).toEqual(wanted);
+  ])('parses %j as %j', (text, expected) => {
+    expect(parseValues(text)).toEqual(expected);
   });
 
   it.each([
@@ -48,7 +48,7 @@ describe('form and query parsing', () => {
   });
 
   it('parses a million names without values', () => {
-    expect(values('a&'.repeat(1024 * 1024))).toEqual({ a: '' });
+    expect(parseValues('a&'.repeat(1024 * 1024))).toEqual({ a: '' });
   });
 
   it('replaces each invalid UTF-8 byte with U+FFFD', () => {

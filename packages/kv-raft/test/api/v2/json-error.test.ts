@@ -32,13 +32,13 @@ describe('goJsonError', () => {
 
   it('finds a syntax error exactly when JSON.parse does', () => {
     const characters = '{ } [ ] " , : \\ \n 1 - . e E 0 t f n u x'.split(' ');
-    const pieces = fc.constantFrom(' ', ...characters, 'true', 'false', 'null', '"a"');
-    const texts = fc.array(pieces, { maxLength: 12 }).map((parts) => parts.join(''));
+    const tokens = fc.constantFrom(' ', ...characters, 'true', 'false', 'null', '"a"');
+    const texts = fc.array(tokens, { maxLength: 12 }).map((parts) => parts.join(''));
 
     fc.assert(
       fc.property(texts, (text) => {
-        const isTold = goJsonError(text) !== 'invalid character in JSON input';
-        expect(isTold).toBe(!isJson(text));
+        const hasSpecificError = goJsonError(text) !== 'invalid character in JSON input';
+        expect(hasSpecificError).toBe(!isJson(text));
       }),
       { numRuns: 2_000 },
     );

@@ -19,7 +19,7 @@ describe('Go-compatible JSON encoding', () => {
     const characters = Array.from({ length: 0xd800 }, (_, code) => String.fromCharCode(code));
     for (let code = 0xe000; code <= 0xffff; code += 1) characters.push(String.fromCharCode(code));
 
-    expect(characters.filter((one) => goString(one) !== goJson(one))).toEqual([]);
+    expect(characters.filter((character) => goString(character) !== goJson(character))).toEqual([]);
   });
 
   it('keeps a literal backslash before a b or an f', () => {
@@ -33,7 +33,7 @@ describe('Go-compatible JSON encoding', () => {
     ['\u2028\u2029', '"\\u2028\\u2029"'],
     ['\ufffd', '"\\ufffd"'],
     ['é€😀', '"é€😀"'],
-  ])('writes %j as %s', (value, written) => {
-    expect(goString(value)).toBe(written);
+  ])('writes %j as %s', (value, expected) => {
+    expect(goString(value)).toBe(expected);
   });
 });

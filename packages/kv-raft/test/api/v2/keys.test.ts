@@ -17,27 +17,27 @@ describe('values', () => {
   });
 
   it('may fill a 10 MiB form, but not one byte more', async () => {
-    const fits = 'x'.repeat(10 * 1024 * 1024 - 'value='.length);
+    const largestValue = 'x'.repeat(10 * 1024 * 1024 - 'value='.length);
 
-    const taken = await form(member.url, 'PUT', '/v2/keys/limit', `value=${fits}`);
-    const refused = await form(member.url, 'PUT', '/v2/keys/limit', `value=${fits}x`);
+    const accepted = await form(member.url, 'PUT', '/v2/keys/limit', `value=${largestValue}`);
+    const rejected = await form(member.url, 'PUT', '/v2/keys/limit', `value=${largestValue}x`);
     const read = await get(member.url, '/v2/keys/limit');
 
-    expect(taken.status).toBe(201);
-    expect(refused.status).toBe(400);
-    expect(parsed(refused)).toEqual({
+    expect(accepted.status).toBe(201);
+    expect(rejected.status).toBe(400);
+    expect(parsed(rejected)).toEqual({
       errorCode: 210,
       message: 'Invalid POST form',
       cause: 'http: POST too large',
       index: 0,
     });
-    expect(parsed(read).node?.value?.length).toBe(fits.length);
+    expect(parsed(read).node?.value?.length).toBe(largestValue.length);
   });
 
   it('over 2 KiB are sent chunked, and smaller ones with a Content-Length', async () => {
     const large = await form(member.url, 'PUT', '/v2/keys/large', `value=${'x'.repeat(4096)}`);
     const small = await form(member.url, 'PUT', '/v2/keys/small', 'value=x');
-    const heads = await Promise.all(
+    const headResponses = await Promise.all(
       ['large', 'small'].map((key) =>
         exchange(member.url, { method: 'HEAD', path: `/v2/keys/${key}` }),
       ),
@@ -45,7 +45,7 @@ describe('values', () => {
 
     expect(large.headers['transfer-encoding']).toBe('chunked');
     expect(small.headers['content-length']).toBe(String(small.body.length));
-    expect(heads.map(({ headers }) => headers['content-length'] !== undefined)).toEqual([
+    expect(headResponses.map(({ headers }) => headers['content-length'] !== undefined)).toEqual([
       false,
       true,
     ]);
@@ -67,11 +67,11 @@ describe('response headers', () => {
   });
 
   it('of an error report the index from its body, and no Raft state', async () => {
-    const answer = await get(member.url, '/v2/keys/missing');
+    const response = await get(member.url, '/v2/keys/missing');
 
-    expect(answer.headers['x-etcd-index']).toBe(String(parsed(answer).index));
-    expect(answer.headers['x-raft-index']).toBeUndefined();
-    expect(answer.headers['x-raft-term']).toBeUndefined();
+    expect(response.headers['x-etcd-index']).toBe(String(parsed(response).index));
+    expect(response.headers['x-raft-index']).toBeUndefined();
+    expect(response.headers['x-raft-term']).toBeUndefined();
   });
 });
 
@@ -81,7 +81,7 @@ describe('in-order keys', () => {
       form(member.url, 'POST', '/v2/keys/queue', `value=${i}`),
     );
 
-    const created = (await Promise.all(posts)).map((answer) => parsed(answer).node!);
+    const created = (await Promise.all(posts)).map((response) => parsed(response).node!);
     const list = parsed(await get(member.url, '/v2/keys/queue?sorted=true')).node?.nodes ?? [];
 
     expect(created.every((node) => /^\/queue\/\d{20}$/.test(node.key ?? ''))).toBe(true);
@@ -95,10 +95,10 @@ describe('in-order keys', () => {
 describe('a TTL', () => {
   it('is reported in seconds, and removes the key when it expires', async () => {
     const put = await form(member.url, 'PUT', '/v2/keys/short?ttl=1', 'value=1');
-    const gone = await poll(
+    const notFound = await poll(
       async () => {
-        const answer = await get(member.url, '/v2/keys/short');
-        return answer.status === 404 ? answer : undefined;
+        const response = await get(member.url, '/v2/keys/short');
+        return response.status === 404 ? response : undefined;
       },
       { what: 'the key to expire', timeoutMs: 15_000, clock: systemClock },
     );
@@ -106,20 +106,20 @@ describe('a TTL', () => {
     const { ttl, expiration = '' } = parsed(put).node!;
     expect(ttl).toBe(1);
     expect(expiration).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d*[1-9])?Z$/);
-    expect(parsed(gone).errorCode).toBe(100);
-    expect(parsed(gone).index).toBeGreaterThan(parsed(put).node!.modifiedIndex!);
+    expect(parsed(notFound).errorCode).toBe(100);
+    expect(parsed(notFound).index).toBeGreaterThan(parsed(put).node!.modifiedIndex!);
   });
 
   it('is rejected if it overflows 64-bit nanoseconds, and accepted just below that', async () => {
     const longest = '/v2/keys/longest?ttl=9223372036';
-    const beyond = '/v2/keys/overflow?ttl=9223372037';
+    const overflowing = '/v2/keys/overflow?ttl=9223372037';
 
-    const lasting = await form(member.url, 'PUT', longest, 'value=1');
-    const refused = await form(member.url, 'PUT', beyond, 'value=1');
+    const accepted = await form(member.url, 'PUT', longest, 'value=1');
+    const rejected = await form(member.url, 'PUT', overflowing, 'value=1');
 
-    expect(lasting.status).toBe(201);
-    expect(parsed(lasting).node?.expiration).toMatch(/^23\d\d-/);
-    expect([refused.status, parsed(refused).errorCode]).toEqual([400, 202]);
+    expect(accepted.status).toBe(201);
+    expect(parsed(accepted).node?.expiration).toMatch(/^23\d\d-/);
+    expect([rejected.status, parsed(rejected).errorCode]).toEqual([400, 202]);
   });
 });
 
@@ -131,11 +131,11 @@ describe('concurrent compareAndSwap requests', () => {
       form(member.url, 'PUT', `/v2/keys/race?prevIndex=${index}`, `value=${i + 1}`),
     );
 
-    const answers = await Promise.all(swaps);
+    const responses = await Promise.all(swaps);
 
-    expect(answers.filter((answer) => answer.status === 200)).toHaveLength(1);
-    const lost = answers.filter((answer) => answer.status === 412).map(parsed);
-    expect(lost.map((answer) => answer.errorCode)).toEqual(Array(9).fill(101));
+    expect(responses.filter((response) => response.status === 200)).toHaveLength(1);
+    const conflicts = responses.filter((response) => response.status === 412).map(parsed);
+    expect(conflicts.map((body) => body.errorCode)).toEqual(Array(9).fill(101));
   });
 });
 
@@ -143,14 +143,14 @@ describe('DELETE', () => {
   it('ignores conditions in the request body', async () => {
     await form(member.url, 'PUT', '/v2/keys/unguarded', 'value=1');
 
-    const answer = await exchange(member.url, {
+    const response = await exchange(member.url, {
       method: 'DELETE',
       path: '/v2/keys/unguarded',
       headers: { 'Content-Type': formType },
       body: 'prevValue=other',
     });
 
-    expect(answer.status).toBe(200);
-    expect(parsed(answer).prevNode?.value).toBe('1');
+    expect(response.status).toBe(200);
+    expect(parsed(response).prevNode?.value).toBe('1');
   });
 });

@@ -18,18 +18,18 @@ const limits = {
   watches: 1,
 };
 let limited: TestMember;
-let free: TestMember;
+let unlimited: TestMember;
 
 beforeAll(async () => {
-  const words = Object.entries(limits).map(([name, value]) => `-limit-${name}=${value}`);
-  [limited, free] = await Promise.all([startSingleMember(words), startSingleMember()]);
-  for (const { url } of [limited, free]) {
+  const args = Object.entries(limits).map(([name, value]) => `-limit-${name}=${value}`);
+  [limited, unlimited] = await Promise.all([startSingleMember(args), startSingleMember()]);
+  for (const { url } of [limited, unlimited]) {
     for (let i = 0; i < 11; i += 1) await form(url, 'PUT', `/v2/keys/many/${i}`, 'value=x');
   }
 });
 afterAll(async () => {
   await limited[Symbol.asyncDispose]();
-  await free[Symbol.asyncDispose]();
+  await unlimited[Symbol.asyncDispose]();
 });
 
 const put = (path: string, body = 'value=1'): Asked => ({
@@ -71,38 +71,41 @@ describe('a request over a limit', () => {
     ],
   ])(
     'is rejected under -limit-%s, and accepted without it',
-    async (_name, asked, status, cause) => {
-      const refused = await exchange(limited.url, asked);
-      const taken = await exchange(free.url, asked);
+    async (_name, request, status, cause) => {
+      const rejected = await exchange(limited.url, request);
+      const accepted = await exchange(unlimited.url, request);
 
-      expect([refused.status, parsed(refused).cause]).toEqual([status, cause]);
-      expect([200, 201]).toContain(taken.status);
+      expect([rejected.status, parsed(rejected).cause]).toEqual([status, cause]);
+      expect([200, 201]).toContain(accepted.status);
     },
   );
 
   it('is rejected with status 431 under -limit-head-bytes', async () => {
-    const asked = { method: 'GET', path: '/v2/keys', headers: { X: 'x'.repeat(9_000) } };
+    const request = { method: 'GET', path: '/v2/keys', headers: { X: 'x'.repeat(9_000) } };
 
-    expect((await exchange(limited.url, asked)).status).toBe(431);
-    expect((await exchange(free.url, asked)).status).toBe(200);
+    expect((await exchange(limited.url, request)).status).toBe(431);
+    expect((await exchange(unlimited.url, request)).status).toBe(200);
   });
 
   it('is rejected with 503 under -limit-watches until another watch ends', async () => {
     const path = '/v2/keys/watched?wait=true';
     const first = await open(limited.url, { method: 'GET', path });
 
-    const refused = await get(limited.url, path);
+    const rejected = await get(limited.url, path);
     first.destroy();
     await form(limited.url, 'PUT', '/v2/keys/watched', 'value=1');
 
-    expect([refused.status, parsed(refused).cause]).toEqual([503, 'etcdserver: too many requests']);
+    expect([rejected.status, parsed(rejected).cause]).toEqual([
+      503,
+      'etcdserver: too many requests',
+    ]);
     expect((await get(limited.url, `${path}&waitIndex=1`)).status).toBe(200);
   });
 
   it('gets a plain JSON message outside /v2/keys', async () => {
-    const answer = await get(limited.url, `/version?x=${'x'.repeat(2_048)}`);
+    const response = await get(limited.url, `/version?x=${'x'.repeat(2_048)}`);
 
-    expect([answer.status, answer.body]).toEqual([
+    expect([response.status, response.body]).toEqual([
       414,
       '{"message":"the URL is longer than 2048 bytes"}',
     ]);
@@ -111,28 +114,31 @@ describe('a request over a limit', () => {
 
 describe('a key with thousands of segments', () => {
   it('is listed completely', async () => {
-    await exchange(free.url, put(`/deep${'/a'.repeat(3_000)}`));
+    await exchange(unlimited.url, put(`/deep${'/a'.repeat(3_000)}`));
 
-    const { status, body } = await get(free.url, '/v2/keys/deep?recursive=true');
+    const { status, body } = await get(unlimited.url, '/v2/keys/deep?recursive=true');
 
     expect(status).toBe(200);
     expect(body.match(/"key":/g)).toHaveLength(3_001);
   });
 
   it('has its huge listing streamed, and the member keeps serving', async () => {
-    await exchange(free.url, put(`/deeper${'/a'.repeat(30_000)}`));
+    await exchange(unlimited.url, put(`/deeper${'/a'.repeat(30_000)}`));
 
-    const endless = await open(free.url, {
+    const hugeListing = await open(unlimited.url, {
       method: 'GET',
       path: '/v2/keys/deeper?recursive=true',
     });
     let bytes = 0;
-    for await (const chunk of endless) {
+    for await (const chunk of hugeListing) {
       bytes += (chunk as Buffer).length;
       if (bytes > 10_000_000) break;
     }
 
-    expect([endless.statusCode, endless.headers['transfer-encoding']]).toEqual([200, 'chunked']);
-    expect((await get(free.url, '/v2/keys/deeper')).status).toBe(200);
+    expect([hugeListing.statusCode, hugeListing.headers['transfer-encoding']]).toEqual([
+      200,
+      'chunked',
+    ]);
+    expect((await get(unlimited.url, '/v2/keys/deeper')).status).toBe(200);
   });
 });

@@ -10,14 +10,14 @@ import type { WatchReader } from '../../../src/api/v2/watch-reader.js';
 import { exchange, get } from '../../support/exchange.js';
 import { serve } from '../../support/served-backend.js';
 
-const content = { dir: false, expiration: undefined, refresh: false };
+const fileFields = { dir: false, expiration: undefined, refresh: false };
 
 /** Creates keys in ten directories, with 2 KiB values by default. */
-function storeWith(keys: number, valueLength = 2_048): Store {
+function createStore(keyCount: number, valueLength = 2_048): Store {
   const store = new Store({ namespaces: ['/0', '/1'] });
   const value = 'v'.repeat(valueLength);
-  for (let i = 0; i < keys; i += 1) {
-    store.apply({ kind: 'set', path: `/1/g${i % 10}/k${i}`, value, ...content });
+  for (let i = 0; i < keyCount; i += 1) {
+    store.apply({ kind: 'set', path: `/1/g${i % 10}/k${i}`, value, ...fileFields });
   }
   return store;
 }
@@ -26,13 +26,13 @@ function storeWith(keys: number, valueLength = 2_048): Store {
 class SlowReader implements WatchReader {
   text = '';
   isEnded = false;
-  #taken: (() => void) | undefined;
+  #acknowledge: (() => void) | undefined;
   readonly backlogBytes = 0;
   readonly stream = new Writable({
     highWaterMark: 1,
     write: (chunk: Buffer, _encoding, done) => {
       this.text += chunk.toString();
-      this.#taken = done;
+      this.#acknowledge = done;
     },
   });
 
@@ -40,12 +40,12 @@ class SlowReader implements WatchReader {
     this.text = '';
   }
 
-  write(piece: Buffer): void {
-    this.stream.write(piece);
+  write(chunk: Buffer): void {
+    this.stream.write(chunk);
   }
 
-  end(piece?: Buffer): void {
-    this.text += piece?.toString() ?? '';
+  end(chunk?: Buffer): void {
+    this.text += chunk?.toString() ?? '';
     this.isEnded = true;
   }
 
@@ -59,23 +59,23 @@ class SlowReader implements WatchReader {
 
   /** Consumes everything that has been written so far. */
   async take(): Promise<void> {
-    while (this.#taken !== undefined) {
-      const taken = this.#taken;
-      this.#taken = undefined;
-      taken();
+    while (this.#acknowledge !== undefined) {
+      const acknowledge = this.#acknowledge;
+      this.#acknowledge = undefined;
+      acknowledge();
       await new Promise((resolve) => setImmediate(resolve));
     }
   }
 }
 
-class Place {
+class Fixture {
   readonly clock = new ManualClock();
   readonly turns: (() => void)[] = [];
   readonly answers = new LongAnswers({
     clock: this.clock,
     defer: (run) => void this.turns.push(run),
   });
-  readonly store = storeWith(1_000);
+  readonly store = createStore(1_000);
 
   hold(): LongAnswer | undefined {
     const result = this.store.list('/1', { recursive: true, sorted: false });
@@ -97,68 +97,71 @@ class Place {
 
 describe('a large response', () => {
   it('continues only after the client has consumed the previous chunks', async () => {
-    const place = new Place();
-    const reader = place.begin();
-    expect(place.turns).toHaveLength(0);
+    const fixture = new Fixture();
+    const reader = fixture.begin();
+    expect(fixture.turns).toHaveLength(0);
 
-    for (let turns = 0; !reader.isEnded && turns < 100; turns += 1) {
+    for (let iteration = 0; !reader.isEnded && iteration < 100; iteration += 1) {
       await reader.take();
-      const before = reader.text.length;
-      place.turn();
-      expect(reader.text.length - before).toBeLessThan(300_000);
+      const lengthBefore = reader.text.length;
+      fixture.turn();
+      expect(reader.text.length - lengthBefore).toBeLessThan(300_000);
     }
 
     expect(reader.text.match(/"value"/g)).toHaveLength(1_000);
-    expect([place.answers.size, place.turns.length]).toEqual([0, 0]);
+    expect([fixture.answers.size, fixture.turns.length]).toEqual([0, 0]);
   });
 
   it.each([12_000, 50_000])(
     'has chunks no longer than requested, with %i bytes per key',
-    (value) => {
-      const result = storeWith(100, value).list('/1', { recursive: true, sorted: false });
+    (valueLength) => {
+      const result = createStore(100, valueLength).list('/1', { recursive: true, sorted: false });
       if (!('listing' in result)) throw new Error('there is nothing to list');
       const text = new ListingText(result.listing, 0);
-      const pieces: string[] = [];
-      while (!text.isOver) pieces.push(text.next(120_000));
+      const chunks: string[] = [];
+      while (!text.isOver) chunks.push(text.next(120_000));
 
-      expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThanOrEqual(120_000);
-      expect(JSON.parse(pieces.join(''))).toMatchObject({ node: { nodes: { length: 10 } } });
+      expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThanOrEqual(120_000);
+      expect(JSON.parse(chunks.join(''))).toMatchObject({ node: { nodes: { length: 10 } } });
     },
   );
 
   it('is interleaved with other responses', async () => {
-    const place = new Place();
-    const readers = [place.begin(), place.begin()];
+    const fixture = new Fixture();
+    const readers = [fixture.begin(), fixture.begin()];
     await Promise.all(readers.map((reader) => reader.take()));
-    const before = readers.map((reader) => reader.text.length);
+    const lengthsBefore = readers.map((reader) => reader.text.length);
 
-    place.turn();
-    expect(readers.map((reader, i) => reader.text.length > (before[i] ?? 0))).toEqual([
+    fixture.turn();
+    expect(readers.map((reader, i) => reader.text.length > (lengthsBefore[i] ?? 0))).toEqual([
       true,
       false,
     ]);
-    place.turn();
-    expect(readers.map((reader, i) => reader.text.length > (before[i] ?? 0))).toEqual([true, true]);
+    fixture.turn();
+    expect(readers.map((reader, i) => reader.text.length > (lengthsBefore[i] ?? 0))).toEqual([
+      true,
+      true,
+    ]);
   });
 
   it('is rejected at the limit of 64, unless another client has stalled for ten seconds', async () => {
-    const place = new Place();
-    const [first] = Array.from({ length: 64 }, () => place.begin());
+    const fixture = new Fixture();
+    const [first] = Array.from({ length: 64 }, () => fixture.begin());
 
-    expect(place.hold()).toBeUndefined();
-    await place.clock.advance(10_001);
-    expect(place.hold()).toBeDefined();
-    expect([first?.stream.destroyed, place.answers.size]).toEqual([true, 64]);
+    expect(fixture.hold()).toBeUndefined();
+    await fixture.clock.advance(10_001);
+    expect(fixture.hold()).toBeDefined();
+    expect([first?.stream.destroyed, fixture.answers.size]).toEqual([true, 64]);
   });
 
   it('is released when its client disconnects', async () => {
-    const place = new Place();
-    const reader = place.begin();
+    const fixture = new Fixture();
+    const reader = fixture.begin();
 
     reader.stream.destroy();
     await reader.take();
 
-    expect(place.answers.size).toBe(0);
+    expect(fixture.answers.size).toBe(0);
   });
 });
 
@@ -166,18 +169,18 @@ describe('a large listing', () => {
   it.each(['', 'sorted=true&'])(
     'arrives complete and chunked on both request paths (%s)',
     async (query) => {
-      await using served = await serve({ store: storeWith(500) });
+      await using server = await serve({ store: createStore(500) });
       const path = `/v2/keys?${query}recursive=true`;
 
-      const short = await get(served.url, path);
+      const fast = await get(server.url, path);
       // The TE header forces this request through Node's server.
-      const long = await exchange(served.url, {
+      const viaNode = await exchange(server.url, {
         method: 'GET',
         path: `${path}&x=%2f`,
         headers: { TE: 'x' },
       });
 
-      for (const { status, headers, body } of [short, long]) {
+      for (const { status, headers, body } of [fast, viaNode]) {
         const { node } = JSON.parse(body) as { node: { nodes: { nodes: unknown[] }[] } };
         expect([status, headers['transfer-encoding'], headers['x-etcd-index']]).toEqual([
           200,
@@ -186,14 +189,14 @@ describe('a large listing', () => {
         ]);
         expect(node.nodes.map(({ nodes }) => nodes.length)).toEqual(Array(10).fill(50));
       }
-      expect(long.body).toBe(short.body);
+      expect(viaNode.body).toBe(fast.body);
     },
   );
 
-  it.each([10, 500])('has no Content-Length for HEAD, as in etcd (%i keys)', async (keys) => {
-    await using served = await serve({ store: storeWith(keys) });
+  it.each([10, 500])('has no Content-Length for HEAD, as in etcd (%i keys)', async (keyCount) => {
+    await using server = await serve({ store: createStore(keyCount) });
 
-    const { status, headers, body } = await exchange(served.url, {
+    const { status, headers, body } = await exchange(server.url, {
       method: 'HEAD',
       path: '/v2/keys?recursive=true',
     });

@@ -30,10 +30,10 @@ describe('parseMediaType', () => {
     expect(parseMediaType(header)).toEqual({ ok: false, message });
   });
 
-  it.each(['\\(', '\\a', '\\\\'])('quickly rejects an unterminated string of many %j', (piece) => {
+  it.each(['\\(', '\\a', '\\\\'])('quickly rejects an unterminated string of many %j', (escape) => {
     const start = performance.now();
 
-    const result = parseMediaType(`a/b; a="${piece.repeat(100_000)}`);
+    const result = parseMediaType(`a/b; a="${escape.repeat(100_000)}`);
 
     expect(result).toEqual({ ok: false, message: 'mime: invalid media parameter' });
     expect(performance.now() - start).toBeLessThan(5_000);

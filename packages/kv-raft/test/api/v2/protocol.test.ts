@@ -8,7 +8,7 @@ import { sharedMember, startSingleMember } from '../../support/member.js';
 const member = sharedMember(['--cors', 'http://good.example,http://also.example']);
 
 /** Sends raw bytes. Resolves to everything received until the server closes the connection or `until` appears. */
-async function raw(bytes: string, until?: string): Promise<string> {
+async function sendRaw(bytes: string, until?: string): Promise<string> {
   const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
   await once(socket, 'connect');
   socket.write(Buffer.from(bytes, 'latin1'));
@@ -25,8 +25,8 @@ async function raw(bytes: string, until?: string): Promise<string> {
   return text;
 }
 
-const put = 'PUT /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n';
-const chunked = `${put}Transfer-Encoding: chunked\r\n\r\n`;
+const putHead = 'PUT /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n';
+const chunkedHead = `${putHead}Transfer-Encoding: chunked\r\n\r\n`;
 
 describe('a malformed request', () => {
   it.each([
@@ -39,60 +39,60 @@ describe('a malformed request', () => {
     ['no version', 'PUT /v2/keys/smuggled?value=1\r\nHost: a\r\n\r\n'],
     ['a lowercase method', 'put /v2/keys/smuggled?value=1 HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['no host', 'PUT /v2/keys/smuggled?value=1 HTTP/1.1\r\n\r\n'],
-    ['two hosts', `${put}Host: b\r\n\r\n`],
+    ['two hosts', `${putHead}Host: b\r\n\r\n`],
     ['a space in the path', 'PUT /v2/keys/smuggled x HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['a tab in the path', 'PUT /v2/keys/smuggled\tx HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['a NUL byte in the path', 'PUT /v2/keys/smuggled\0 HTTP/1.1\r\nHost: a\r\n\r\n'],
-    ['a NUL byte in a header value', `${put}X: a\0b\r\n\r\n`],
-    ['a NUL byte in a header name', `${put}X\0: b\r\n\r\n`],
-    ['a header without a name', `${put}: x\r\n\r\n`],
-    ['a space before the colon', `${put}Content-Length : 0\r\n\r\n`],
-    ['a folded header', `${put}X: a\r\n b\r\n\r\n`],
-    ['lines that end in LF', put.replaceAll('\r\n', '\n') + '\n'],
-    ['a bare CR', `${put}X: a\rContent-Length: 0\r\n\r\n`],
+    ['a NUL byte in a header value', `${putHead}X: a\0b\r\n\r\n`],
+    ['a NUL byte in a header name', `${putHead}X\0: b\r\n\r\n`],
+    ['a header without a name', `${putHead}: x\r\n\r\n`],
+    ['a space before the colon', `${putHead}Content-Length : 0\r\n\r\n`],
+    ['a folded header', `${putHead}X: a\r\n b\r\n\r\n`],
+    ['lines that end in LF', putHead.replaceAll('\r\n', '\n') + '\n'],
+    ['a bare CR', `${putHead}X: a\rContent-Length: 0\r\n\r\n`],
     [
       'both Content-Length and chunked encoding',
-      `${put}Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n`,
+      `${putHead}Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n`,
     ],
-    ['two lengths', `${put}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`],
-    ['two equal lengths', `${put}Content-Length: 1\r\nContent-Length: 1\r\n\r\nx`],
-    ['a list of lengths', `${put}Content-Length: 1, 1\r\n\r\nx`],
-    ['a length with a sign', `${put}Content-Length: +5\r\n\r\nvalue`],
-    ['a negative length', `${put}Content-Length: -5\r\n\r\nvalue`],
-    ['a length in hex', `${put}Content-Length: 0x5\r\n\r\nvalue`],
-    ['a length beyond 64 bits', `${put}Content-Length: 99999999999999999999\r\n\r\nvalue`],
-    ['an invalid chunk size', `${chunked}zz\r\n`],
-    ['a negative chunk size', `${chunked}-1\r\n\r\n`],
-    ['a chunk size beyond 64 bits', `${chunked}fffffffffffffffff\r\n`],
-    ['a chunk longer than its size', `${chunked}1\r\naXX0\r\n\r\n`],
-    ['chunks that end in LF', `${chunked}1\na\n0\n\n`],
-    ['another encoding', `${put}Transfer-Encoding: gzip\r\n\r\n`],
-    ['an encoding after chunked', `${put}Transfer-Encoding: chunked, gzip\r\n\r\n0\r\n\r\n`],
+    ['two lengths', `${putHead}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`],
+    ['two equal lengths', `${putHead}Content-Length: 1\r\nContent-Length: 1\r\n\r\nx`],
+    ['a list of lengths', `${putHead}Content-Length: 1, 1\r\n\r\nx`],
+    ['a length with a sign', `${putHead}Content-Length: +5\r\n\r\nvalue`],
+    ['a negative length', `${putHead}Content-Length: -5\r\n\r\nvalue`],
+    ['a length in hex', `${putHead}Content-Length: 0x5\r\n\r\nvalue`],
+    ['a length beyond 64 bits', `${putHead}Content-Length: 99999999999999999999\r\n\r\nvalue`],
+    ['an invalid chunk size', `${chunkedHead}zz\r\n`],
+    ['a negative chunk size', `${chunkedHead}-1\r\n\r\n`],
+    ['a chunk size beyond 64 bits', `${chunkedHead}fffffffffffffffff\r\n`],
+    ['a chunk longer than its size', `${chunkedHead}1\r\naXX0\r\n\r\n`],
+    ['chunks that end in LF', `${chunkedHead}1\na\n0\n\n`],
+    ['another encoding', `${putHead}Transfer-Encoding: gzip\r\n\r\n`],
+    ['an encoding after chunked', `${putHead}Transfer-Encoding: chunked, gzip\r\n\r\n0\r\n\r\n`],
     [
       'an encoding that only resembles chunked',
-      `${put}Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n`,
+      `${putHead}Transfer-Encoding: xchunked\r\n\r\n0\r\n\r\n`,
     ],
-  ])('gets 400, closes the connection and has no effect: %s', async (_what, bytes) => {
-    const answer = await raw(`${bytes}GET /version HTTP/1.1\r\nHost: a\r\n\r\n`);
+  ])('gets 400, closes the connection and has no effect: %s', async (_label, bytes) => {
+    const response = await sendRaw(`${bytes}GET /version HTTP/1.1\r\nHost: a\r\n\r\n`);
 
-    expect(answer).toMatch(/^HTTP\/1\.1 400 /);
-    expect(answer.split('HTTP/1.1 ')).toHaveLength(2);
+    expect(response).toMatch(/^HTTP\/1\.1 400 /);
+    expect(response.split('HTTP/1.1 ')).toHaveLength(2);
     expect((await get(member.url, '/v2/keys/smuggled')).status).toBe(404);
   });
 
   it('closes the connection if it is a CONNECT', async () => {
-    const answer = await raw('CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n');
+    const response = await sendRaw('CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n');
 
-    expect(answer).toBe('');
+    expect(response).toBe('');
     expect((await get(member.url, '/version')).status).toBe(200);
   });
 
   it('gets 431 if its head exceeds 1 MiB', async () => {
-    const answer = await raw(
+    const response = await sendRaw(
       `GET /v2/keys HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(1_100_000)}\r\n\r\n`,
     );
 
-    expect(answer).toMatch(/^HTTP\/1\.1 431 |^\(reset\)/);
+    expect(response).toMatch(/^HTTP\/1\.1 431 |^\(reset\)/);
     expect((await get(member.url, '/version')).status).toBe(200);
   });
 });
@@ -101,11 +101,11 @@ describe('the HTTP server', () => {
   it('responds to pipelined requests in order', async () => {
     const putValue = (value: string): string =>
       `PUT /v2/keys/line?value=${value} HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n`;
-    const get = 'GET /v2/keys/line HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
+    const getRequest = 'GET /v2/keys/line HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
 
-    const answers = await raw(putValue('1') + putValue('2') + get);
+    const responses = await sendRaw(putValue('1') + putValue('2') + getRequest);
 
-    const bodies = answers.split('\r\n').filter((line) => line.startsWith('{'));
+    const bodies = responses.split('\r\n').filter((line) => line.startsWith('{'));
     const values = bodies.map(
       (body) => (JSON.parse(body.split('\n')[0]!) as { node: { value: string } }).node.value,
     );
@@ -113,31 +113,31 @@ describe('the HTTP server', () => {
   });
 
   it('routes an absolute URL, as sent to a proxy, by its path', async () => {
-    const answer = await exchange(member.url, {
+    const response = await exchange(member.url, {
       method: 'GET',
       path: `${member.url}/v2/keys/nothing-here`,
     });
 
-    expect([answer.status, parsed(answer).cause]).toEqual([404, '/nothing-here']);
+    expect([response.status, parsed(response).cause]).toEqual([404, '/nothing-here']);
   });
 
   it('sends "100 Continue" to a client that expects it', async () => {
-    const answer = await raw(
+    const response = await sendRaw(
       'PUT /v2/keys/continue HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\n' +
         `Content-Type: ${formType}\r\nContent-Length: 7\r\n\r\nvalue=1`,
       '"createdIndex"',
     );
 
-    expect(answer).toMatch(/^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 201 /);
+    expect(response).toMatch(/^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 201 /);
   });
 
   it('responds to a client that has half-closed the connection', async () => {
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     let text = '';
     socket.on('data', (chunk: Buffer) => (text += chunk.toString()));
-    const last = `${put}Content-Length: 0\r\n\r\n`.replace('smuggled', 'last');
+    const request = `${putHead}Content-Length: 0\r\n\r\n`.replace('smuggled', 'last');
 
-    socket.end(last + last);
+    socket.end(request + request);
     await once(socket, 'close');
 
     expect(text.match(/^HTTP\/1.1 20./gm)).toEqual(['HTTP/1.1 201', 'HTTP/1.1 200']);
@@ -164,9 +164,9 @@ describe('the HTTP server', () => {
 describe('CORS', () => {
   it('allows a listed origin', async () => {
     const headers = { Origin: 'http://also.example' };
-    const answer = await exchange(member.url, { method: 'GET', path: '/version', headers });
+    const response = await exchange(member.url, { method: 'GET', path: '/version', headers });
 
-    expect(answer.headers).toMatchObject({
+    expect(response.headers).toMatchObject({
       'access-control-allow-origin': 'http://also.example',
       'access-control-allow-methods': 'POST, GET, OPTIONS, PUT, DELETE',
       'access-control-allow-headers': 'accept, content-type, authorization',
@@ -175,19 +175,19 @@ describe('CORS', () => {
 
   it('serves an unlisted origin without CORS headers', async () => {
     const headers = { Origin: 'http://bad.example' };
-    const answer = await exchange(member.url, { method: 'GET', path: '/version', headers });
+    const response = await exchange(member.url, { method: 'GET', path: '/version', headers });
 
-    expect(answer.status).toBe(200);
-    expect(answer.headers['access-control-allow-origin']).toBeUndefined();
+    expect(response.status).toBe(200);
+    expect(response.headers['access-control-allow-origin']).toBeUndefined();
   });
 
   it('allows any origin if "*" is listed', async () => {
-    await using open = await startSingleMember(['--cors', '*']);
+    await using permissive = await startSingleMember(['--cors', '*']);
 
-    const answer = await exchange(open.url, { method: 'OPTIONS', path: '/v2/keys' });
+    const response = await exchange(permissive.url, { method: 'OPTIONS', path: '/v2/keys' });
 
-    expect(answer.status).toBe(200);
-    expect(answer.headers['access-control-allow-origin']).toBe('*');
+    expect(response.status).toBe(200);
+    expect(response.headers['access-control-allow-origin']).toBe('*');
   });
 });
 
@@ -196,7 +196,7 @@ describe('requests pipelined after a pending one', () => {
     const watch = 'GET /v2/keys/quiet?wait=true HTTP/1.1\r\nHost: a\r\n\r\n';
     const next = 'GET /version HTTP/1.1\r\nHost: a\r\n\r\n';
 
-    const many = await raw(watch + next.repeat(1_001));
+    const floodResponse = await sendRaw(watch + next.repeat(1_001));
     const socket = connect(Number(new URL(member.url).port), '127.0.0.1');
     socket.write(watch + next);
     // Receiving the response head shows that the watch is open.
@@ -207,7 +207,7 @@ describe('requests pipelined after a pending one', () => {
       if (text.includes('etcdserver')) break;
     }
 
-    expect(many).not.toContain('etcdserver');
+    expect(floodResponse).not.toContain('etcdserver');
     expect(text.indexOf('"value":"1"')).toBeGreaterThan(0);
     expect(text.indexOf('"value":"1"')).toBeLessThan(text.indexOf('etcdserver'));
   });

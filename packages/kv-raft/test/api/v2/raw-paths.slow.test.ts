@@ -11,9 +11,9 @@ import { startSingleMember, temporaryDirectory } from '../../support/member.js';
 import type { TestMember } from '../../support/member.js';
 import { etcdFound, startEtcd } from '../../support/programs.js';
 
-type Told = { readonly status: number; readonly body: string };
+type RawResponse = { readonly status: number; readonly body: string };
 
-type Way = {
+type Transport = {
   readonly scheme: 'http' | 'https';
   readonly headers: string;
   /** The number of requests to send first on the same connection. */
@@ -21,7 +21,7 @@ type Way = {
 };
 
 const cookie = 'Cookie: a=b\r\n';
-const ways: readonly (readonly [string, Way])[] = [
+const transports: readonly (readonly [string, Transport])[] = [
   ['the fast path', { scheme: 'http', headers: '', earlier: 0 }],
   ["Node's server", { scheme: 'http', headers: cookie, earlier: 0 }],
   ["a connection that Node's server already owns", { scheme: 'http', headers: cookie, earlier: 2 }],
@@ -30,31 +30,36 @@ const ways: readonly (readonly [string, Way])[] = [
 ];
 
 /** Sends one request whose target is written byte for byte. */
-async function ask(url: string, method: string, target: Buffer, way: Way): Promise<Told> {
+async function sendRaw(
+  url: string,
+  method: string,
+  target: Buffer,
+  transport: Transport,
+): Promise<RawResponse> {
   const { hostname, port } = new URL(url);
-  const at = { host: hostname, port: Number(port) };
+  const address = { host: hostname, port: Number(port) };
   const socket = url.startsWith('https:')
-    ? connectTls({ ...at, rejectUnauthorized: false })
-    : connect(at);
-  const type = 'Content-Type: application/x-www-form-urlencoded\r\n';
+    ? connectTls({ ...address, rejectUnauthorized: false })
+    : connect(address);
+  const contentType = 'Content-Type: application/x-www-form-urlencoded\r\n';
   const send = (verb: string, path: Buffer, body: string): void => {
-    const head = `Host: a\r\n${type}${way.headers}Content-Length: ${body.length}\r\n\r\n`;
+    const head = `Host: a\r\n${contentType}${transport.headers}Content-Length: ${body.length}\r\n\r\n`;
     const parts = [`${verb} `, path, ` HTTP/1.1\r\n${head}${body}`];
     socket.write(Buffer.concat(parts.map((part) => Buffer.from(part))));
   };
   try {
-    for (let i = 0; i < way.earlier; i += 1) {
+    for (let i = 0; i < transport.earlier; i += 1) {
       send('GET', Buffer.from('/v2/keys/?x=1'), '');
-      await answerOn(socket);
+      await readResponse(socket);
     }
     send(method, target, method === 'PUT' ? 'value=1' : '');
-    return await answerOn(socket);
+    return await readResponse(socket);
   } finally {
     socket.destroy();
   }
 }
 
-async function answerOn(socket: Socket): Promise<Told> {
+async function readResponse(socket: Socket): Promise<RawResponse> {
   let text = '';
   for (;;) {
     const [data] = (await once(socket, 'data')) as [Buffer];
@@ -67,7 +72,9 @@ async function answerOn(socket: Socket): Promise<Told> {
 }
 
 /** Starts a member that listens both with and without TLS. */
-async function startBoth(): Promise<TestMember & { readonly urlOf: (way: Way) => string }> {
+async function startDualListener(): Promise<
+  TestMember & { readonly urlOf: (transport: Transport) => string }
+> {
   await using directory = await temporaryDirectory();
   const { cert, key } = makeAuthority(directory.path).issue('server');
   const member = await startSingleMember([
@@ -78,7 +85,7 @@ async function startBoth(): Promise<TestMember & { readonly urlOf: (way: Way) =>
     '--key-file',
     key,
   ]);
-  const urlOf = ({ scheme }: Way): string =>
+  const urlOf = ({ scheme }: Transport): string =>
     member.clientUrls.find((url) => url.startsWith(`${scheme}:`)) ?? '';
   return { ...member, urlOf };
 }
@@ -89,38 +96,38 @@ const targets: readonly (readonly [string, Buffer])[] = [
   ['in a query', Buffer.from('/v2/keys/q?x=日本&y=\xff')],
 ];
 
-describe.runIf(opensslFound).each(ways)('raw bytes through %s', (_way, way) => {
+describe.runIf(opensslFound).each(transports)('raw bytes through %s', (_label, transport) => {
   it('name the same key as their percent-encoded form, also in listings and watches', async () => {
-    await using member = await startBoth();
+    await using member = await startDualListener();
     const raw = Buffer.from('/v2/keys/日本');
     const encoded = `/v2/keys/${encodeURIComponent('日本')}`;
 
-    const watched = get(member.url, `${encoded}?wait=true&waitIndex=1`);
-    const written = await ask(member.urlOf(way), 'PUT', raw, way);
-    const again = await ask(member.urlOf(way), 'GET', raw, way);
+    const watchResponse = get(member.url, `${encoded}?wait=true&waitIndex=1`);
+    const written = await sendRaw(member.urlOf(transport), 'PUT', raw, transport);
+    const rawRead = await sendRaw(member.urlOf(transport), 'GET', raw, transport);
     const read = await get(member.url, encoded);
-    const listed = await get(member.url, '/v2/keys/');
+    const listing = await get(member.url, '/v2/keys/');
 
-    expect([written.status, again.status]).toEqual([201, 200]);
+    expect([written.status, rawRead.status]).toEqual([201, 200]);
     expect(parsed(read).node).toMatchObject({ key: '/日本', value: '1' });
-    expect(parsed(listed).node?.nodes).toMatchObject([{ key: '/日本' }]);
-    expect(parsed(await watched).node?.key).toBe('/日本');
+    expect(parsed(listing).node?.nodes).toMatchObject([{ key: '/日本' }]);
+    expect(parsed(await watchResponse).node?.key).toBe('/日本');
   });
 
   it.skipIf(!etcdFound).each(targets)(
     '%s get the same response as from etcd',
-    async (_what, target) => {
-      await using member = await startBoth();
+    async (_label, target) => {
+      await using member = await startDualListener();
       await using etcd = await startEtcd();
-      const plain = ({ status, body }: Told): Told => {
+      const maskIndexes = ({ status, body }: RawResponse): RawResponse => {
         return { status, body: body.replaceAll(/("(?:created|modified)Index":)\d+/g, '$1N') };
       };
 
       for (const method of ['PUT', 'GET']) {
-        const ours = await ask(member.urlOf(way), method, target, way);
-        const theirs = await ask(etcd.url, method, target, way);
+        const actual = await sendRaw(member.urlOf(transport), method, target, transport);
+        const expected = await sendRaw(etcd.url, method, target, transport);
 
-        expect(plain(ours), method).toEqual(plain(theirs));
+        expect(maskIndexes(actual), method).toEqual(maskIndexes(expected));
       }
     },
   );

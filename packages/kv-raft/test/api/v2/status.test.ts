@@ -4,7 +4,7 @@ import { sharedMember } from '../../support/member.js';
 
 const member = sharedMember();
 
-async function json(path: string): Promise<Record<string, unknown>> {
+async function getJson(path: string): Promise<Record<string, unknown>> {
   const { body } = await get(member.url, path);
   return JSON.parse(body) as Record<string, unknown>;
 }
@@ -19,7 +19,7 @@ describe('the status endpoints', () => {
   });
 
   it("report the member's stats in etcd's field order", async () => {
-    const self = await json('/v2/stats/self');
+    const self = await getJson('/v2/stats/self');
 
     expect(Object.keys(self).slice(0, 6)).toEqual([
       'name',
@@ -36,14 +36,14 @@ describe('the status endpoints', () => {
   });
 
   it('report no followers for a single member', async () => {
-    expect(await json('/v2/stats/leader')).toEqual({ leader: member.memberId, followers: {} });
+    expect(await getJson('/v2/stats/leader')).toEqual({ leader: member.memberId, followers: {} });
   });
 
   it("report the store's counters in etcd's order, and keep them up to date", async () => {
-    const before = await json('/v2/stats/store');
+    const before = await getJson('/v2/stats/store');
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/counted?value=1' });
     await exchange(member.url, { method: 'DELETE', path: '/v2/keys/never' });
-    const after = await json('/v2/stats/store');
+    const after = await getJson('/v2/stats/store');
 
     expect(Object.keys(after)).toEqual([
       'getsSuccess',
@@ -91,17 +91,17 @@ describe('the status endpoints', () => {
     const { body } = await get(member.url, '/metrics');
 
     const samples = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
-    const types = /^# TYPE (\S+) (counter|gauge|histogram)$/gm;
-    const typed = new Set([...body.matchAll(types)].map((match) => match[1]));
+    const typePattern = /^# TYPE (\S+) (counter|gauge|histogram)$/gm;
+    const typedNames = new Set([...body.matchAll(typePattern)].map((match) => match[1]));
     const names = samples.map((line) => line.split(/[ {]/)[0]?.replace(/_(bucket|sum|count)$/, ''));
     expect(body).toContain('\netcd_server_has_leader 1\n');
-    expect(names.filter((name) => !typed.has(name))).toEqual([]);
+    expect(names.filter((name) => !typedNames.has(name))).toEqual([]);
   });
 
   it('report disk and process metrics', async () => {
     await form(member.url, 'PUT', '/v2/keys/synced', 'value=1');
 
-    const metrics = await metricsOf(member.url);
+    const metrics = await fetchMetrics(member.url);
 
     const syncs = metrics.get('etcd_wal_fsync_durations_seconds_count');
     expect(syncs).toBeGreaterThan(0);
@@ -114,25 +114,25 @@ describe('the status endpoints', () => {
   });
 
   it('count requests by method and outcome', async () => {
-    const before = await metricsOf(member.url);
+    const before = await fetchMetrics(member.url);
 
     await form(member.url, 'PUT', '/v2/keys/counted', 'value=1');
     await form(member.url, 'PUT', '/v2/keys/counted?prevExist=false', 'value=1');
     await get(member.url, '/v2/keys/counted');
     await get(member.url, '/v2/keys/counted?wait=true&waitIndex=1');
-    const after = await metricsOf(member.url);
+    const after = await fetchMetrics(member.url);
 
-    const gained = (name: string): number => (after.get(name) ?? 0) - (before.get(name) ?? 0);
+    const increase = (name: string): number => (after.get(name) ?? 0) - (before.get(name) ?? 0);
     expect({
-      received: gained('etcd_http_received_total{method="PUT"}'),
-      failed: gained('etcd_http_failed_total{method="PUT",code="412"}'),
-      lasted: gained('etcd_http_successful_duration_second_count{method="PUT"}'),
-      bounded: gained('etcd_http_successful_duration_second_bucket{method="PUT",le="+Inf"}'),
-      sets: gained('etcd_store_writes_total{action="set"}'),
-      lostCreates: gained('etcd_store_writes_failed_total{action="create"}'),
-      watches: gained('etcd_store_watch_requests_total'),
+      received: increase('etcd_http_received_total{method="PUT"}'),
+      failed: increase('etcd_http_failed_total{method="PUT",code="412"}'),
+      lasted: increase('etcd_http_successful_duration_second_count{method="PUT"}'),
+      bounded: increase('etcd_http_successful_duration_second_bucket{method="PUT",le="+Inf"}'),
+      sets: increase('etcd_store_writes_total{action="set"}'),
+      lostCreates: increase('etcd_store_writes_failed_total{action="create"}'),
+      watches: increase('etcd_store_watch_requests_total'),
       // The GETs of the key and of /metrics count, but the watch does not.
-      gets: gained('etcd_http_successful_duration_second_count{method="GET"}'),
+      gets: increase('etcd_http_successful_duration_second_count{method="GET"}'),
     }).toEqual({
       received: 2,
       failed: 1,
@@ -152,9 +152,9 @@ describe('the status endpoints', () => {
     const put = (body: string): Promise<{ status: number }> =>
       exchange(member.url, { method: 'PUT', path: '/config/local/log', body });
 
-    const answers = [await put('{"Level":"debug"}'), await put('{"level":"Warning"}')];
+    const responses = [await put('{"Level":"debug"}'), await put('{"level":"Warning"}')];
 
-    expect(answers.map((answer) => answer.status)).toEqual([204, 204]);
+    expect(responses.map((response) => response.status)).toEqual([204, 204]);
     expect(member.levels).toEqual(['debug', 'warn']);
   });
 });
@@ -189,13 +189,13 @@ describe('the peer port', () => {
 });
 
 /** Returns the samples of /metrics, keyed by name and labels. */
-async function metricsOf(url: string): Promise<ReadonlyMap<string, number>> {
+async function fetchMetrics(url: string): Promise<ReadonlyMap<string, number>> {
   const { body } = await get(url, '/metrics');
   const samples = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return new Map(
     samples.map((line) => {
-      const blank = line.lastIndexOf(' ');
-      return [line.slice(0, blank), Number(line.slice(blank + 1))];
+      const spaceIndex = line.lastIndexOf(' ');
+      return [line.slice(0, spaceIndex), Number(line.slice(spaceIndex + 1))];
     }),
   );
 }

@@ -13,13 +13,13 @@ function watch(path: string, connection = 'keep-alive'): Promise<IncomingMessage
   return open(member.url, { method: 'GET', path: `/v2/keys${path}`, headers });
 }
 
-async function watchers(): Promise<number> {
+async function countWatchers(): Promise<number> {
   const { body } = await get(member.url, '/v2/stats/store');
   return (JSON.parse(body) as { watchers: number }).watchers;
 }
 
 /** Reads and parses `count` lines of a streamed response. */
-async function lines(response: IncomingMessage, count: number): Promise<V2Answer[]> {
+async function readEvents(response: IncomingMessage, count: number): Promise<V2Answer[]> {
   let text = '';
   for await (const chunk of response) {
     text += (chunk as Buffer).toString('utf8');
@@ -34,14 +34,14 @@ async function lines(response: IncomingMessage, count: number): Promise<V2Answer
 describe('a watch', () => {
   it('sends its response head at once, and the event when it occurs', async () => {
     const response = await watch('/live?wait=true');
-    const before = response.headers['x-etcd-index'];
+    const indexBefore = response.headers['x-etcd-index'];
     const put = await form(member.url, 'PUT', '/v2/keys/live', 'value=1');
-    const answer = await finish(response);
+    const result = await finish(response);
 
     expect(response.statusCode).toBe(200);
     expect(response.headers['transfer-encoding']).toBe('chunked');
-    expect(Number(before)).toBe(parsed(put).node!.modifiedIndex! - 1);
-    expect(answer.body).toBe(put.body);
+    expect(Number(indexBefore)).toBe(parsed(put).node!.modifiedIndex! - 1);
+    expect(result.body).toBe(put.body);
   });
 
   it('on a directory sees its children, but not siblings or hidden keys', async () => {
@@ -60,11 +60,11 @@ describe('a watch', () => {
     const index = parsed(put).node!.modifiedIndex!;
     const future = await watch(`/past?wait=true&waitIndex=${index + 2}`);
 
-    const past = await get(member.url, `/v2/keys/past?wait=true&waitIndex=${index}`);
+    const replayed = await get(member.url, `/v2/keys/past?wait=true&waitIndex=${index}`);
     await form(member.url, 'PUT', '/v2/keys/past', 'value=2');
     await form(member.url, 'PUT', '/v2/keys/past', 'value=3');
 
-    expect(parsed(past).node?.value).toBe('1');
+    expect(parsed(replayed).node?.value).toBe('1');
     expect(parsed(await finish(future)).node?.value).toBe('3');
   });
 
@@ -75,7 +75,7 @@ describe('a watch', () => {
 
     const response = await watch(`/stream?wait=true&stream=true&waitIndex=${index}`);
     await form(member.url, 'PUT', '/v2/keys/stream', 'value=3');
-    const events = await lines(response, 3);
+    const events = await readEvents(response, 3);
     response.destroy();
 
     expect(events.map((event) => event.node?.value)).toEqual(['1', '2', '3']);
@@ -102,53 +102,56 @@ describe('a watch', () => {
       await Promise.all(puts);
     }
 
-    const answer = await get(member.url, `/v2/keys/old?wait=true&waitIndex=${index}`);
+    const result = await get(member.url, `/v2/keys/old?wait=true&waitIndex=${index}`);
 
-    const { errorCode, cause, index: now } = parsed(answer);
-    expect(answer.status).toBe(400);
+    const { errorCode, cause, index: currentIndex } = parsed(result);
+    expect(result.status).toBe(400);
     expect(errorCode).toBe(401);
-    expect(cause).toBe(`the requested history has been cleared [${now! - 999}/${index}]`);
+    expect(cause).toBe(`the requested history has been cleared [${currentIndex! - 999}/${index}]`);
   });
 
   it('reaches further back with -watch-history', async () => {
-    await using longer = await startSingleMember(['-watch-history=3000']);
-    const put = await form(longer.url, 'PUT', '/v2/keys/quiet', 'value=0');
+    await using longHistoryMember = await startSingleMember(['-watch-history=3000']);
+    const put = await form(longHistoryMember.url, 'PUT', '/v2/keys/quiet', 'value=0');
     const index = parsed(put).node!.modifiedIndex!;
     for (let i = 0; i < 1_050; i += 50) {
       const puts = Array.from({ length: 50 }, () =>
-        form(longer.url, 'PUT', '/v2/keys/noise', 'value=1'),
+        form(longHistoryMember.url, 'PUT', '/v2/keys/noise', 'value=1'),
       );
       await Promise.all(puts);
     }
 
-    const answer = await get(longer.url, `/v2/keys/quiet?wait=true&waitIndex=${index}`);
+    const result = await get(longHistoryMember.url, `/v2/keys/quiet?wait=true&waitIndex=${index}`);
 
-    expect([answer.status, parsed(answer).node?.key]).toEqual([200, '/quiet']);
+    expect([result.status, parsed(result).node?.key]).toEqual([200, '/quiet']);
   });
 
   it.each([
     ['closes the connection', (response: IncomingMessage) => response.destroy()],
     ['resets the connection', ({ socket }: IncomingMessage) => socket.resetAndDestroy()],
-  ])('is removed when its client %s', async (_how, leave) => {
-    const before = await watchers();
-    const open = await Promise.all([
+  ])('is removed when its client %s', async (_label, disconnect) => {
+    const before = await countWatchers();
+    const openWatches = await Promise.all([
       watch('/gone?wait=true'),
       watch('/gone?wait=true&stream=true'),
       watch('/gone?wait=true', 'close'),
       watch('/gone?wait=true&stream=true', 'close'),
     ]);
-    const during = await watchers();
+    const during = await countWatchers();
 
-    for (const response of open) {
+    for (const response of openWatches) {
       response.on('error', () => undefined);
-      leave(response);
+      disconnect(response);
     }
 
-    const after = await poll(async () => ((await watchers()) === before ? before : undefined), {
-      what: 'the watches to be removed',
-      timeoutMs: 15_000,
-      clock: systemClock,
-    });
+    const after = await poll(
+      async () => ((await countWatchers()) === before ? before : undefined),
+      {
+        what: 'the watches to be removed',
+        timeoutMs: 15_000,
+        clock: systemClock,
+      },
+    );
     expect([during, after]).toEqual([before + 4, before]);
   });
 
@@ -157,12 +160,12 @@ describe('a watch', () => {
     response.pause();
     const value = 'x'.repeat(2_000_000);
     const closed = new Promise((resolve) => response.once('close', resolve));
-    const before = await watchers();
+    const before = await countWatchers();
 
     await poll(
       async () => {
         await form(member.url, 'PUT', '/v2/keys/slow', `value=${value}`);
-        return (await watchers()) < before ? true : undefined;
+        return (await countWatchers()) < before ? true : undefined;
       },
       { what: 'the slow watch to be closed', timeoutMs: 18_000, clock: systemClock },
     );
@@ -176,23 +179,26 @@ describe('a watch', () => {
 
 describe('open watches', () => {
   it('end with an empty body on shutdown with quick failover, so that clients reconnect', async () => {
-    const stopping = await startSingleMember(['--failover=quick']);
-    const response = await open(stopping.url, { method: 'GET', path: '/v2/keys/x?wait=true' });
+    const stoppingMember = await startSingleMember(['--failover=quick']);
+    const response = await open(stoppingMember.url, {
+      method: 'GET',
+      path: '/v2/keys/x?wait=true',
+    });
 
-    await stopping[Symbol.asyncDispose]();
+    await stoppingMember[Symbol.asyncDispose]();
 
     expect((await finish(response)).body).toBe('');
   });
 
   it('all get the same event, even if there are hundreds', async () => {
-    const open = await Promise.all(
+    const openWatches = await Promise.all(
       Array.from({ length: 600 }, () => watch('/fan?wait=true&recursive=true')),
     );
 
     await exchange(member.url, { method: 'PUT', path: '/v2/keys/fan/out?value=1' });
-    const answers = await Promise.all(open.map(finish));
+    const responses = await Promise.all(openWatches.map(finish));
 
-    expect(new Set(answers.map((answer) => answer.body)).size).toBe(1);
-    expect(parsed(answers[0]!).node?.key).toBe('/fan/out');
+    expect(new Set(responses.map((result) => result.body)).size).toBe(1);
+    expect(parsed(responses[0]!).node?.key).toBe('/fan/out');
   });
 });

@@ -37,8 +37,8 @@ describe('with auth enabled', () => {
     await client.call('roleAdd', { name: 'a' });
     const perm = { permType: 2, key: 'a', rangeEnd: 'b' };
     await client.call('roleGrantPermission', { name: 'a', perm });
-    const ownPlace = { permType: 2, key: 'lock/8' };
-    await client.call('roleGrantPermission', { name: 'a', perm: ownPlace });
+    const ownLockEntry = { permType: 2, key: 'lock/8' };
+    await client.call('roleGrantPermission', { name: 'a', perm: ownLockEntry });
     await client.call('userGrantRole', { user: 'ann', role: 'a' });
     await client.call('userGrantRole', { user: 'root', role: 'root' });
     await client.call('leaseGrant', { id: 7n, ttl: 900 });
@@ -72,47 +72,61 @@ describe('with auth enabled', () => {
     stream.end();
     return stream.next();
   };
-  const nested = {
+  const nestedTxn = {
     success: [{ requestTxn: { failure: [{ requestRange: { key: 'mine' } }] } }],
   };
   const deactivate = { action: alarmAction.deactivate, alarm: alarmKind.noSpace };
   type Call = (metadata: Record<string, string>) => Promise<unknown>;
   const calls: readonly (readonly [string, 'root' | 'user', Call])[] = [
-    ['compaction', 'root', (by) => client.call('compact', { revision: 2 }, by)],
-    ['a read in a nested transaction', 'root', (by) => client.call('txn', nested, by)],
-    ['a hash', 'root', (by) => client.call('hashKv', {}, by)],
-    ['defragmentation', 'root', (by) => client.call('defragment', {}, by)],
+    ['compaction', 'root', (credentials) => client.call('compact', { revision: 2 }, credentials)],
+    [
+      'a read in a nested transaction',
+      'root',
+      (credentials) => client.call('txn', nestedTxn, credentials),
+    ],
+    ['a hash', 'root', (credentials) => client.call('hashKv', {}, credentials)],
+    ['defragmentation', 'root', (credentials) => client.call('defragment', {}, credentials)],
     ['a snapshot', 'root', snapshot],
-    ['disarming an alarm', 'root', (by) => client.call('alarm', deactivate, by)],
-    ['AuthStatus', 'root', (by) => client.call('authStatus', {}, by)],
+    ['disarming an alarm', 'root', (credentials) => client.call('alarm', deactivate, credentials)],
+    ['AuthStatus', 'root', (credentials) => client.call('authStatus', {}, credentials)],
     [
       'listing the keys of an inaccessible lease',
       'root',
-      (by) => client.call('leaseTimeToLive', { id: 7n, keys: true }, by),
+      (credentials) => client.call('leaseTimeToLive', { id: 7n, keys: true }, credentials),
     ],
-    ['renewing an inaccessible lease', 'root', (by) => keepAlive(7n, by)],
-    ['listing leases', 'root', (by) => client.call('leaseLeases', {}, by)],
-    ['listing alarms', 'user', (by) => client.call('alarm', {}, by)],
-    ['the status', 'user', (by) => client.call('status', {}, by)],
-    ['listing members', 'user', (by) => client.call('memberList', {}, by)],
-    ['granting a lease', 'user', (by) => client.call('leaseGrant', { ttl: 60 }, by)],
-    ['renewing an accessible lease', 'user', (by) => keepAlive(8n, by)],
-    ['reading the TTL of a lease', 'user', (by) => client.call('leaseTimeToLive', { id: 7n }, by)],
+    ['renewing an inaccessible lease', 'root', (credentials) => keepAlive(7n, credentials)],
+    ['listing leases', 'root', (credentials) => client.call('leaseLeases', {}, credentials)],
+    ['listing alarms', 'user', (credentials) => client.call('alarm', {}, credentials)],
+    ['the status', 'user', (credentials) => client.call('status', {}, credentials)],
+    ['listing members', 'user', (credentials) => client.call('memberList', {}, credentials)],
+    [
+      'granting a lease',
+      'user',
+      (credentials) => client.call('leaseGrant', { ttl: 60 }, credentials),
+    ],
+    ['renewing an accessible lease', 'user', (credentials) => keepAlive(8n, credentials)],
+    [
+      'reading the TTL of a lease',
+      'user',
+      (credentials) => client.call('leaseTimeToLive', { id: 7n }, credentials),
+    ],
   ];
-  it.each(calls)('restricts %s to the %s level', async (_what, whom, call) => {
-    const told = (by: Record<string, string>): Promise<unknown> =>
-      call(by).then(
+  it.each(calls)('restricts %s to the %s level', async (_label, level, call) => {
+    const attempt = (credentials: Record<string, string>): Promise<unknown> =>
+      call(credentials).then(
         () => 'done',
         (failure: unknown) => failure,
       );
     const denied = new CallFailure(7, 'etcdserver: permission denied');
 
-    expect(await told(tokens.nobody)).toEqual(new CallFailure(3, 'etcdserver: user name is empty'));
-    expect(await told({ token: 'none.1' })).toEqual(
+    expect(await attempt(tokens.nobody)).toEqual(
+      new CallFailure(3, 'etcdserver: user name is empty'),
+    );
+    expect(await attempt({ token: 'none.1' })).toEqual(
       new CallFailure(16, 'etcdserver: invalid auth token'),
     );
-    expect(await told(tokens.ann)).toEqual(whom === 'root' ? denied : 'done');
-    expect(await told(tokens.root)).toBe('done');
+    expect(await attempt(tokens.ann)).toEqual(level === 'root' ? denied : 'done');
+    expect(await attempt(tokens.root)).toBe('done');
   });
 
   it.each([
@@ -122,27 +136,27 @@ describe('with auth enabled', () => {
     ['ann', 'a', undefined],
   ] as const)(
     'accepts a watch by %s on %s, or cancels it with the reason',
-    async (who, key, reason) => {
-      const stream = client.open('watch', who === 'stranger' ? { token: 'x' } : tokens[who]);
+    async (user, key, reason) => {
+      const stream = client.open('watch', user === 'stranger' ? { token: 'x' } : tokens[user]);
       stream.send({ createRequest: { key } });
 
-      const told = await stream.next();
+      const response = await stream.next();
       stream.raw.close();
 
-      const refused = reason !== undefined;
-      expect(told).toMatchObject({
+      const isRejected = reason !== undefined;
+      expect(response).toMatchObject({
         created: true,
-        canceled: refused,
-        watchId: refused ? -1 : 0,
-        cancelReason: refused ? `rpc error: code = ${reason}` : '',
+        canceled: isRejected,
+        watchId: isRejected ? -1 : 0,
+        cancelReason: isRejected ? `rpc error: code = ${reason}` : '',
       });
     },
   );
 
   it("does not enqueue a user who may not read the lock's queue", async () => {
-    const refused = client.call('lock', { name: 'lock', lease: 8n }, tokens.ann);
+    const lockCall = client.call('lock', { name: 'lock', lease: 8n }, tokens.ann);
 
-    await expect(refused).rejects.toThrow('etcdserver: permission denied');
+    await expect(lockCall).rejects.toThrow('etcdserver: permission denied');
     const queue = { key: 'lock/', rangeEnd: 'lock0' };
     expect((await client.call('range', queue, tokens.root)).kvs).toEqual([]);
   });
@@ -156,14 +170,14 @@ describe('with auth enabled', () => {
   });
 
   it('rejects a missing permission, and a password that bcrypt would truncate', async () => {
-    const failureOf = (call: Promise<unknown>): Promise<unknown> =>
-      call.catch((why: unknown) => why);
-    const long = { name: 'long', password: 'x'.repeat(73) };
+    const captureError = (call: Promise<unknown>): Promise<unknown> =>
+      call.catch((error: unknown) => error);
+    const longPassword = { name: 'long', password: 'x'.repeat(73) };
 
-    expect(await failureOf(client.call('roleGrantPermission', { name: 'a' }, tokens.root))).toEqual(
-      new CallFailure(3, 'etcdserver: permission not given'),
-    );
-    expect(await failureOf(client.call('userAdd', long, tokens.root))).toEqual(
+    expect(
+      await captureError(client.call('roleGrantPermission', { name: 'a' }, tokens.root)),
+    ).toEqual(new CallFailure(3, 'etcdserver: permission not given'));
+    expect(await captureError(client.call('userAdd', longPassword, tokens.root))).toEqual(
       new CallFailure(2, 'bcrypt: password length exceeds 72 bytes'),
     );
   });

@@ -19,15 +19,15 @@ import { cluster } from '../../support/test-cluster.js';
 const minuteMs = 60_000;
 
 /** A history whose revision grows by one each minute. It records each compaction with its time. */
-class MinuteHistory {
+class FakeHistory {
   readonly clock = new ManualClock();
   readonly log = new RecordingLog();
   readonly compacted: (readonly [minute: number, revision: number])[] = [];
   isLed = true;
   failure: Error | undefined;
 
-  constructor(wanted: AutoCompaction) {
-    const compactor = new AutoCompactor(this, wanted, this.clock, this.log);
+  constructor(config: AutoCompaction) {
+    const compactor = new AutoCompactor(this, config, this.clock, this.log);
     onTestFinished(() => compactor.close());
   }
 
@@ -50,7 +50,7 @@ class MinuteHistory {
 }
 
 it('compacts hourly with a two-hour retention, starting after two hours', async () => {
-  const history = new MinuteHistory({ mode: 'periodic', periodMs: 120 * minuteMs });
+  const history = new FakeHistory({ mode: 'periodic', periodMs: 120 * minuteMs });
 
   await history.pass(250);
 
@@ -63,7 +63,7 @@ it('compacts hourly with a two-hour retention, starting after two hours', async 
 });
 
 it('compacts every ten minutes with a ten-minute retention', async () => {
-  const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
+  const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
 
   await history.pass(30);
 
@@ -75,7 +75,7 @@ it('compacts every ten minutes with a ten-minute retention', async () => {
 });
 
 it('retries a failed compaction after a tenth of the period', async () => {
-  const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
+  const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
   history.failure = refusal('timedOut');
   await history.pass(11);
   history.failure = refusal('compacted');
@@ -87,7 +87,7 @@ it('retries a failed compaction after a tenth of the period', async () => {
 });
 
 it('compacts only as the leader, using the revisions that it sampled as a follower', async () => {
-  const history = new MinuteHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
+  const history = new FakeHistory({ mode: 'periodic', periodMs: 10 * minuteMs });
   history.isLed = false;
   await history.pass(35);
   history.isLed = true;
@@ -98,7 +98,7 @@ it('compacts only as the leader, using the revisions that it sampled as a follow
 });
 
 it('retains a fixed number of revisions, checking every five minutes', async () => {
-  const history = new MinuteHistory({ mode: 'revision', revisions: 8 });
+  const history = new FakeHistory({ mode: 'revision', revisions: 8 });
 
   await history.pass(16);
 
@@ -140,7 +140,7 @@ it('starts sampling revisions only after the log has been replayed', async () =>
 
 it('compacts through the log, so that all members compact to the same revision', async () => {
   const machines = new Map<string, V3Machine>();
-  const members = cluster(['a1', 'b2', 'c3'], {
+  const testCluster = cluster(['a1', 'b2', 'c3'], {
     makeV3: (id, clock) => {
       const defer = (run: () => void): void => void setImmediate(run);
       const machine = new V3Machine({ clock, defer });
@@ -148,16 +148,16 @@ it('compacts through the log, so that all members compact to the same revision',
       return machine;
     },
   });
-  const leader = await members.leader();
-  const member = new V3Member(leader.server.backend, machines.get(leader.id)!, members.clock);
+  const leader = await testCluster.leader();
+  const member = new V3Member(leader.server.backend, machines.get(leader.id)!, testCluster.clock);
   const history = historyOf(member);
   const put = putRequest.encode({ key: 'a', value: '1' });
   for (let i = 0; i < 3; i += 1) {
-    await members.outcome(member.propose(commandType.put, put));
+    await testCluster.outcome(member.propose(commandType.put, put));
   }
 
-  await members.outcome(history.compact(history.revision - 1));
-  await members.until('compacted members', () =>
+  await testCluster.outcome(history.compact(history.revision - 1));
+  await testCluster.until('compacted members', () =>
     [...machines.values()].every(({ store }) => store.compactRevision === 3) ? true : undefined,
   );
 

@@ -13,11 +13,11 @@ beforeAll(() => {
 afterAll(() => client[Symbol.dispose]());
 
 /** Returns the samples of a metric family, keyed by what follows its name. Histogram buckets are omitted. */
-async function figures(name: string): Promise<Readonly<Record<string, number>>> {
+async function fetchSamples(name: string): Promise<Readonly<Record<string, number>>> {
   const { body } = await get(member.url, '/metrics');
   const lines = body.split('\n').filter((line) => line.startsWith(name) && !line.includes('le="'));
-  const words = lines.map((line) => line.slice(name.length).split(/ (?=\S+$)/));
-  return Object.fromEntries(words.map(([labels = '', value]) => [labels, Number(value)] as const));
+  const pairs = lines.map((line) => line.slice(name.length).split(/ (?=\S+$)/));
+  return Object.fromEntries(pairs.map(([labels = '', value]) => [labels, Number(value)] as const));
 }
 
 describe('the v3 metrics', () => {
@@ -29,18 +29,18 @@ describe('the v3 metrics', () => {
     await client.call('range', { key: 'a', rangeEnd: 'z', serializable: true });
     await client.call('range', { key: 'a', revision: 1_000 }).catch(() => undefined);
 
-    const applied = (op: string, success: boolean): string =>
+    const applyCountKey = (op: string, success: boolean): string =>
       `_count{op="${op}",success="${success}",version="v3"}`;
-    expect(await figures('etcd_server_apply_duration_seconds')).toMatchObject({
-      [applied('Put', true)]: 1,
-      [applied('Put', false)]: 1,
-      [applied('Txn', true)]: 1,
+    expect(await fetchSamples('etcd_server_apply_duration_seconds')).toMatchObject({
+      [applyCountKey('Put', true)]: 1,
+      [applyCountKey('Put', false)]: 1,
+      [applyCountKey('Txn', true)]: 1,
     });
-    expect(await figures('etcd_server_range_duration_seconds')).toMatchObject({
+    expect(await fetchSamples('etcd_server_range_duration_seconds')).toMatchObject({
       '_count{success="true"}': 2,
       '_count{success="false"}': 1,
     });
-    expect(await figures('etcd_debugging_mvcc_total_put_size_in_bytes')).toEqual({ '': 7 });
+    expect(await fetchSamples('etcd_debugging_mvcc_total_put_size_in_bytes')).toEqual({ '': 7 });
   });
 
   it('record leases, hashes and defragmentations', async () => {
@@ -51,12 +51,12 @@ describe('the v3 metrics', () => {
     await client.call('hashKv', { revision: 1_000 }).catch(() => undefined);
     await client.call('defragment', {});
 
-    const leases = await figures('etcd_debugging_lease_ttl_total');
+    const leases = await fetchSamples('etcd_debugging_lease_ttl_total');
     expect(leases).toEqual({ _sum: 160, _count: 2 });
     for (const name of ['mvcc_hash', 'mvcc_hash_rev', 'disk_backend_defrag']) {
-      expect(await figures(`etcd_${name}_duration_seconds`)).toMatchObject({ _count: 1 });
+      expect(await fetchSamples(`etcd_${name}_duration_seconds`)).toMatchObject({ _count: 1 });
     }
-    expect(await figures('etcd_disk_defrag_inflight')).toEqual({ '': 0 });
+    expect(await fetchSamples('etcd_disk_defrag_inflight')).toEqual({ '': 0 });
   });
 
   it('count requests by client API version, and health checks by result', async () => {
@@ -65,30 +65,30 @@ describe('the v3 metrics', () => {
     await get(member.url, '/readyz?exclude=linearizable_read&exclude=serializable_read');
     await get(member.url, '/livez');
 
-    expect(await figures('etcd_server_client_requests_total')).toMatchObject({
+    expect(await fetchSamples('etcd_server_client_requests_total')).toMatchObject({
       '{client_api_version="3.6",type="unary"}': 1,
     });
     const { body } = await get(member.url, '/metrics');
     expect(body).toContain('{client_api_version="a \\"new\\" one",type="unary"} 1');
-    expect(await figures('etcd_server_healthcheck{')).toEqual({
+    expect(await fetchSamples('etcd_server_healthcheck{')).toEqual({
       'name="data_corruption",type="readyz"}': 1,
       'name="non_learner",type="readyz"}': 1,
       'name="serializable_read",type="livez"}': 1,
     });
-    expect(await figures('etcd_server_healthchecks_total')).toMatchObject({
+    expect(await fetchSamples('etcd_server_healthchecks_total')).toMatchObject({
       '{name="non_learner",status="success",type="readyz"}': 1,
     });
   });
 
   it('report feature gates, known peers and the auth revision', async () => {
-    expect(await figures('etcd_server_feature_enabled')).toMatchObject({
+    expect(await fetchSamples('etcd_server_feature_enabled')).toMatchObject({
       '{name="CompactHashCheck",stage="ALPHA"}': 1,
       '{name="InitialCorruptCheck",stage="ALPHA"}': 0,
       '{name="TxnModeWriteWithSharedBuffer",stage="BETA"}': 1,
     });
-    const both = `Local="${member.memberId}",Remote="${member.memberId}"`;
-    expect(await figures('etcd_network_known_peers')).toEqual({ [`{${both}}`]: 1 });
+    const selfLabels = `Local="${member.memberId}",Remote="${member.memberId}"`;
+    expect(await fetchSamples('etcd_network_known_peers')).toEqual({ [`{${selfLabels}}`]: 1 });
     await client.call('roleAdd', { name: 'r' });
-    expect(await figures('etcd_debugging_auth_revision')).toEqual({ '': 2 });
+    expect(await fetchSamples('etcd_debugging_auth_revision')).toEqual({ '': 2 });
   });
 });

@@ -16,7 +16,7 @@ import { sharedMember } from '../../support/member.js';
 import { idleBackend } from '../../support/served-backend.js';
 
 const member = sharedMember(['--enable-v3']);
-const generous = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);
+const largeLimitMember = sharedMember(['--enable-v3', '--max-request-bytes', '10485760']);
 
 describe('the JSON gateway', () => {
   it('reports the first failure of a stream and ignores everything after it', async () => {
@@ -39,28 +39,28 @@ describe('the JSON gateway', () => {
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const ask = async (body: string): Promise<unknown> => {
-      const answer = await exchange(url, { method: 'POST', path: '/v3/lease/keepalive', body });
-      return [answer.status, answer.body];
+    const post = async (body: string): Promise<unknown> => {
+      const result = await exchange(url, { method: 'POST', path: '/v3/lease/keepalive', body });
+      return [result.status, result.body];
     };
 
-    const atOnce = await ask('{"ID":2}{"ID":2}');
-    const later = await ask('{"ID":1}');
+    const immediateFailure = await post('{"ID":2}{"ID":2}');
+    const failureAfterMessage = await post('{"ID":1}');
     server.close();
 
     const failure = '{"error":{"code":14,"message":"first"}}\n';
-    expect(atOnce).toEqual([503, failure]);
-    expect(later).toEqual([200, `{"result":{"ID":"1"}}\n${failure}`]);
+    expect(immediateFailure).toEqual([503, failure]);
+    expect(failureAfterMessage).toEqual([200, `{"result":{"ID":"1"}}\n${failure}`]);
   });
 
   it('applies the same message size limits as gRPC', async () => {
     const put = async (url: string, bytes: number): Promise<string> => {
       const body = `{"key":"eA==","value":"${Buffer.alloc(bytes).toString('base64')}"}`;
-      const answer = await exchange(url, { method: 'POST', path: '/v3/kv/put', body });
-      return `${answer.status} ${answer.body}`;
+      const result = await exchange(url, { method: 'POST', path: '/v3/kv/put', body });
+      return `${result.status} ${result.body}`;
     };
 
-    expect(await put(generous.url, 4_100_000)).toMatch(/^200 /);
+    expect(await put(largeLimitMember.url, 4_100_000)).toMatch(/^200 /);
     expect(await put(member.url, 1_600_000)).toContain('etcdserver: request is too large');
     expect(await put(member.url, 2_200_000)).toMatch(
       /^429 .*grpc: received message larger than max \(2200008 vs\. 2097152\)/,
@@ -72,11 +72,11 @@ describe('the JSON gateway', () => {
 
   it('starts a server stream for an empty body, and rejects invalid JSON', async () => {
     const path = '/v3/maintenance/snapshot';
-    const whole = await exchange(member.url, { method: 'POST', path });
-    const broken = await exchange(member.url, { method: 'POST', path, body: '{"x":}' });
+    const withoutBody = await exchange(member.url, { method: 'POST', path });
+    const invalidJson = await exchange(member.url, { method: 'POST', path, body: '{"x":}' });
 
-    expect(whole.body).toMatch(/^\{"result":\{.*"blob":/);
-    expect([broken.status, broken.body]).toEqual([
+    expect(withoutBody.body).toMatch(/^\{"result":\{.*"blob":/);
+    expect([invalidJson.status, invalidJson.body]).toEqual([
       400,
       `{"code":3, "message":"invalid character '}' looking for beginning of value"}`,
     ]);
@@ -84,18 +84,22 @@ describe('the JSON gateway', () => {
 
   it('rejects a stream message that grows beyond the size limit', async () => {
     const body = `{"create_request":{"key":"${'a'.repeat(5 * 1024 * 1024)}`;
-    const answer = await exchange(member.url, { method: 'POST', path: '/v3/watch', body });
+    const result = await exchange(member.url, { method: 'POST', path: '/v3/watch', body });
 
-    expect(answer.status).toBe(429);
-    expect(answer.body).toContain('"code":8,"message":"grpc: received message larger than max');
+    expect(result.status).toBe(429);
+    expect(result.body).toContain('"code":8,"message":"grpc: received message larger than max');
   });
 
   it.each([
     ['a watch', '/v3/watch', '{"create_request":{"key":"bGVmdA=="}}'],
     ['a request for a lock', '/v3/lock/lock', '{"name":"aGVsZA==","lease":"0"}'],
-  ])('ends %s when its client half-closes the connection', async (_what, path, body) => {
-    const post = { method: 'POST', path: '/v3/lock/lock', body: '{"name":"aGVsZA==","lease":"0"}' };
-    if (path === post.path) await exchange(member.url, post);
+  ])('ends %s when its client half-closes the connection', async (_label, path, body) => {
+    const lockRequest = {
+      method: 'POST',
+      path: '/v3/lock/lock',
+      body: '{"name":"aGVsZA==","lease":"0"}',
+    };
+    if (path === lockRequest.path) await exchange(member.url, lockRequest);
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port), allowHalfOpen: true });
     const length = Buffer.byteLength(body);
@@ -114,14 +118,14 @@ describe('the JSON gateway', () => {
       socket.write(
         `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: ${length}\r\n\r\n${body}`,
       );
-      let answer = '';
-      socket.on('data', (chunk) => (answer += String(chunk)));
+      let received = '';
+      socket.on('data', (chunk) => (received += String(chunk)));
       // After two round trips, any response to the watch would have arrived.
       await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
       await exchange(member.url, { method: 'POST', path: '/v3/kv/range', body: '{"key":"YQ=="}' });
       socket.destroy();
 
-      expect(answer).toBe('');
+      expect(received).toBe('');
     },
   );
 

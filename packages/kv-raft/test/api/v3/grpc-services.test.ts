@@ -12,7 +12,7 @@ beforeAll(() => {
 afterAll(() => client[Symbol.dispose]());
 
 /** Sends only these bytes, and returns the error that the call ends with. */
-async function failureOf(name: RpcName, bytes: string): Promise<unknown> {
+async function sendRawRequest(name: RpcName, bytes: string): Promise<unknown> {
   const stream = client.open(name);
   stream.raw.end(Buffer.from(bytes, 'latin1'));
   return stream.next().catch((error: unknown) => error);
@@ -22,14 +22,14 @@ it.each([
   ['range', 'grpc: error unmarshalling request: unexpected EOF'],
   ['watch', 'grpc: failed to unmarshal the received message: unexpected EOF'],
 ] as const)('reports why it cannot decode a %s request', async (name, message) => {
-  const cutOff = '\0\0\0\0\x03\n\x05a';
+  const truncated = '\0\0\0\0\x03\n\x05a';
 
-  expect(await failureOf(name, cutOff)).toEqual(new CallFailure(13, message));
+  expect(await sendRawRequest(name, truncated)).toEqual(new CallFailure(13, message));
 });
 
 it('fails a server-streaming call that sends no request', async () => {
   const message =
     'cardinality violation: received no request message from non-client-streaming RPC';
 
-  expect(await failureOf('snapshot', '')).toEqual(new CallFailure(13, message));
+  expect(await sendRawRequest('snapshot', '')).toEqual(new CallFailure(13, message));
 });

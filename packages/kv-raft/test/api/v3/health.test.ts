@@ -7,13 +7,13 @@ import { V3Machine } from '../../../src/api/v3/machine/v3-machine.js';
 import type { V3Member } from '../../../src/api/v3/calls/v3-member.js';
 import { ManualClock } from '@corral/kit/testing';
 
-function memberWith(change: {
+function createHealth(state: {
   readonly alarm?: number;
   readonly leaderId?: string | undefined;
   readonly isBehind?: boolean;
   readonly isLearner?: boolean;
 }): Health {
-  const { alarm, isBehind = false, isLearner = false } = change;
+  const { alarm, isBehind: lacksQuorum = false, isLearner = false } = state;
   const defer = (run: () => void): void => run();
   const machine = new V3Machine({ clock: new ManualClock(), defer });
   if (alarm !== undefined) {
@@ -21,13 +21,13 @@ function memberWith(change: {
   }
   const member = {
     machine,
-    backend: { raft: { leaderId: 'a1', ...change }, isLearner, isPublished: true },
-    catchUp: () => (isBehind ? Promise.reject(refusal('timedOut')) : Promise.resolve()),
+    backend: { raft: { leaderId: 'a1', ...state }, isLearner, isPublished: true },
+    catchUp: () => (lacksQuorum ? Promise.reject(refusal('timedOut')) : Promise.resolve()),
   };
   return new Health(member as unknown as V3Member);
 }
 
-const behind = 'RANGE ERROR:etcdserver: request timed out';
+const readTimeoutReason = 'RANGE ERROR:etcdserver: request timed out';
 
 it.each([
   ['a NOSPACE alarm', { alarm: alarmKind.noSpace }, '', 'ALARM NOSPACE'],
@@ -35,21 +35,21 @@ it.each([
   ['a CORRUPT alarm', { alarm: alarmKind.corrupt }, 'exclude=NOSPACE', 'ALARM CORRUPT'],
   ['no leader', { leaderId: undefined }, '', 'RAFT NO LEADER'],
   ['no leader, in a serializable check', { leaderId: undefined }, 'serializable=true', ''],
-  ['no quorum', { isBehind: true }, '', behind],
-])('reports /health for a member with %s', async (_trouble, change, query, reason) => {
+  ['no quorum', { isBehind: true }, '', readTimeoutReason],
+])('reports /health for a member with %s', async (_label, state, query, reason) => {
   const isHealthy = reason === '';
 
-  const told = await memberWith(change).answer('/health', query);
+  const result = await createHealth(state).answer('/health', query);
 
-  expect(told).toEqual({ isHealthy, body: `{"health":"${isHealthy}","reason":"${reason}"}` });
+  expect(result).toEqual({ isHealthy, body: `{"health":"${isHealthy}","reason":"${reason}"}` });
 });
 
 it('lists the failed checks in /readyz, except excluded ones', async () => {
-  const health = memberWith({ alarm: alarmKind.corrupt, isBehind: true });
+  const health = createHealth({ alarm: alarmKind.corrupt, isBehind: true });
 
-  const told = await health.answer('/readyz', 'exclude=data_corruption');
+  const result = await health.answer('/readyz', 'exclude=data_corruption');
 
-  expect(told).toEqual({
+  expect(result).toEqual({
     isHealthy: false,
     body:
       '[+]serializable_read ok\n[-]linearizable_read failed: etcdserver: request timed out\n' +
@@ -63,7 +63,7 @@ it('lists the failed checks in /readyz, except excluded ones', async () => {
 });
 
 it('reports a learner as healthy but not ready', async () => {
-  const health = memberWith({ isLearner: true });
+  const health = createHealth({ isLearner: true });
 
   const body = '[-]non_learner failed: not supported for learner\n';
   expect(await health.answer('/readyz/non_learner', '')).toEqual({ isHealthy: false, body });

@@ -14,10 +14,10 @@ beforeAll(() => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-async function refusalOf(call: Promise<unknown>): Promise<unknown> {
+async function captureError(call: Promise<unknown>): Promise<unknown> {
   const error = await call.then(
     () => 'no error',
-    (refused: unknown) => refused,
+    (rejection: unknown) => rejection,
   );
   if (!(error instanceof Error) || !('code' in error)) return error;
   return [error.code, error.message];
@@ -40,8 +40,8 @@ describe('the KV service', () => {
       revision,
       raftTerm: put.header!.raftTerm,
     };
-    const first = { key: 'a', createRevision: revision, lease: 0n };
-    const kv = { ...first, modRevision: revision, version: 1, value: '1' };
+    const commonFields = { key: 'a', createRevision: revision, lease: 0n };
+    const kv = { ...commonFields, modRevision: revision, version: 1, value: '1' };
     expect(put).toEqual({ header, prevKv: undefined });
     expect(header.raftTerm).toBeGreaterThan(0);
     expect(read).toEqual({ header, kvs: [kv], more: false, count: 1 });
@@ -49,25 +49,25 @@ describe('the KV service', () => {
     expect(txn.responses[0]?.responsePut?.prevKv).toEqual(kv);
     expect(deleted.header).toEqual({ ...header, revision: revision + 2 });
     expect(deleted.prevKvs).toEqual([
-      { ...first, modRevision: revision + 1, version: 2, value: '2' },
+      { ...commonFields, modRevision: revision + 1, version: 2, value: '2' },
     ]);
   });
 
   it('runs a read-only transaction without a log entry', async () => {
-    const indexOf = async (): Promise<number> =>
+    const fetchRaftIndex = async (): Promise<number> =>
       Number((await get(member.url, '/v2/keys')).headers['x-raft-index']);
-    const before = await indexOf();
+    const before = await fetchRaftIndex();
 
     // The member may append an entry of its own meanwhile, so repeat the read.
-    for (let times = 0; times < 10; times += 1) {
+    for (let i = 0; i < 10; i += 1) {
       const read = await client.call('txn', { success: [{ requestRange: { key: 'none' } }] });
       expect(read).toMatchObject({ succeeded: true, responses: [{ responseRange: { count: 0 } }] });
     }
 
-    expect((await indexOf()) - before).toBeLessThan(10);
+    expect((await fetchRaftIndex()) - before).toBeLessThan(10);
   });
 
-  const tooLarge = 'x'.repeat(1_572_864);
+  const oversizedValue = 'x'.repeat(1_572_864);
   it.each([
     ['an empty key', () => client.call('put', {}), [3, 'etcdserver: key is not provided']],
     [
@@ -95,20 +95,20 @@ describe('the KV service', () => {
     ],
     [
       'a request above 1.5 MiB',
-      () => client.call('put', { key: 'a', value: tooLarge }),
+      () => client.call('put', { key: 'a', value: oversizedValue }),
       [3, 'etcdserver: request is too large'],
     ],
-  ])('rejects %s', async (_what, call, expected) => {
-    expect(await refusalOf(call())).toEqual(expected);
+  ])('rejects %s', async (_label, call, expected) => {
+    expect(await captureError(call())).toEqual(expected);
   });
 
   it('keeps v3 keys separate from v2 keys', async () => {
     await form(member.url, 'PUT', '/v2/keys/both', 'value=2');
     const { revision } = (await client.call('put', { key: '/both', value: '3' })).header!;
 
-    const old = parsed(await get(member.url, '/v2/keys/both'));
+    const v2Response = parsed(await get(member.url, '/v2/keys/both'));
 
-    expect(old).toMatchObject({ node: { value: '2' } });
+    expect(v2Response).toMatchObject({ node: { value: '2' } });
     expect((await client.call('range', { key: '/both' })).kvs[0]?.modRevision).toBe(revision);
     // A new cluster's version rises once its members have published theirs.
     await expect
@@ -122,25 +122,25 @@ describe('the client port', () => {
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port), noDelay: true });
     // An empty SETTINGS frame follows the preface.
-    for (const part of ['P', 'R', 'I * HTTP/2.0\r\n\r\nSM\r\n', '\r\n\0\0\0\x04\0\0\0\0\0']) {
-      await new Promise((resolve) => socket.write(part, 'latin1', resolve));
+    for (const fragment of ['P', 'R', 'I * HTTP/2.0\r\n\r\nSM\r\n', '\r\n\0\0\0\x04\0\0\0\0\0']) {
+      await new Promise((resolve) => socket.write(fragment, 'latin1', resolve));
       await new Promise((resolve) => setImmediate(resolve));
     }
 
-    const [answer] = (await once(socket, 'data')) as [Buffer];
+    const [response] = (await once(socket, 'data')) as [Buffer];
     socket.destroy();
 
     // The type of the first frame: SETTINGS.
-    expect(answer[3]).toBe(4);
+    expect(response[3]).toBe(4);
   });
 
   it('passes methods that start like the preface to HTTP/1.1', async () => {
     const { hostname, port } = new URL(member.url);
     const socket = connect({ host: hostname, port: Number(port) });
     socket.end('PROPFIND /v2/keys HTTP/1.1\r\nHost: a\r\n\r\n');
-    const [answer] = (await once(socket, 'data')) as [Buffer];
+    const [response] = (await once(socket, 'data')) as [Buffer];
     socket.destroy();
 
-    expect(answer.toString()).toMatch(/^HTTP\/1.1 405 /);
+    expect(response.toString()).toMatch(/^HTTP\/1.1 405 /);
   });
 });

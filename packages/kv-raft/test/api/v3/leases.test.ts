@@ -14,7 +14,7 @@ import { anyone } from '../../support/anyone.js';
 
 const electionMs = 1_000;
 
-class LeasingCluster {
+class LeaseCluster {
   readonly machines = new Map<string, V3Machine>();
   readonly members = new Map<string, V3Member>();
   readonly keepers = new Map<string, LeaseKeeper>();
@@ -32,16 +32,16 @@ class LeasingCluster {
     });
     for (const [id, { server }] of this.cluster.members) {
       const member = new V3Member(server.backend, this.machines.get(id)!, this.cluster.clock);
-      const keeper = new LeaseKeeper(member, this.cluster.clock, electionMs);
-      onTestFinished(() => keeper.close());
+      const leaseManager = new LeaseKeeper(member, this.cluster.clock, electionMs);
+      onTestFinished(() => leaseManager.close());
       this.members.set(id, member);
-      this.keepers.set(id, keeper);
+      this.keepers.set(id, leaseManager);
     }
   }
 
   /** Grants a lease, and attaches a key that is named after its ID. */
-  async grant(by: string, id: bigint, ttl: number): Promise<number> {
-    const member = this.members.get(by)!;
+  async grant(memberId: string, id: bigint, ttl: number): Promise<number> {
+    const member = this.members.get(memberId)!;
     const calls = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
     const granted = await this.cluster.outcome(
       calls.leaseGrant({ id, ttl }, Buffer.alloc(0), anyone),
@@ -53,22 +53,22 @@ class LeasingCluster {
 
   /** The keys that a member holds. */
   keys(id: string): readonly string[] {
-    const all = { key: '\0', rangeEnd: '\0' };
-    const request = { ...putRangeZeros, ...all };
+    const allKeys = { key: '\0', rangeEnd: '\0' };
+    const request = { ...defaultRange, ...allKeys };
     const result = this.machines.get(id)!.store.range(request);
     return result.ok ? result.response.kvs.map(({ key }) => key) : [];
   }
 
   /** Advances the clock in small steps, so that the members' timers fire in order. */
-  async pass(ms: number): Promise<void> {
-    const end = this.cluster.clock.now() + ms;
+  async pass(elapsedMs: number): Promise<void> {
+    const end = this.cluster.clock.now() + elapsedMs;
     await this.cluster.until('the clock to advance', () =>
       this.cluster.clock.now() >= end ? true : undefined,
     );
   }
 }
 
-const putRangeZeros = {
+const defaultRange = {
   limit: 0,
   revision: 0,
   sortOrder: 0,
@@ -84,127 +84,130 @@ const putRangeZeros = {
 
 describe('a lease', () => {
   it('expires with its keys on all members', async () => {
-    const leasing = new LeasingCluster();
-    const leader = await leasing.cluster.leader();
+    const fixture = new LeaseCluster();
+    const leader = await fixture.cluster.leader();
 
-    expect(await leasing.grant(leader.id, 5n, 1)).toBe(2);
-    await leasing.grant(leader.id, 6n, 60);
-    await leasing.pass(1_500);
-    const before = leasing.keys('b2');
-    await leasing.pass(2_500);
+    expect(await fixture.grant(leader.id, 5n, 1)).toBe(2);
+    await fixture.grant(leader.id, 6n, 60);
+    await fixture.pass(1_500);
+    const keysBeforeExpiry = fixture.keys('b2');
+    await fixture.pass(2_500);
 
-    expect(before).toEqual(['5', '6']);
-    for (const id of ['a1', 'b2', 'c3']) expect(leasing.keys(id)).toEqual(['6']);
+    expect(keysBeforeExpiry).toEqual(['5', '6']);
+    for (const id of ['a1', 'b2', 'c3']) expect(fixture.keys(id)).toEqual(['6']);
   });
 
   it.each<Failover>(['etcd', 'quick'])(
     'stays alive while a client renews it (%s)',
     async (failover) => {
-      const leasing = new LeasingCluster(failover);
-      const [follower] = await leasing.cluster.followers();
-      await leasing.grant(follower.id, 5n, 3);
+      const fixture = new LeaseCluster(failover);
+      const [follower] = await fixture.cluster.followers();
+      await fixture.grant(follower.id, 5n, 3);
 
       for (let i = 0; i < 4; i += 1) {
-        await leasing.pass(2_000);
-        const renewed = leasing.keepers.get(follower.id)!.renew(5n);
-        expect(await leasing.cluster.outcome(renewed)).toBe(3);
+        await fixture.pass(2_000);
+        const renewal = fixture.keepers.get(follower.id)!.renew(5n);
+        expect(await fixture.cluster.outcome(renewal)).toBe(3);
       }
 
-      expect(leasing.keys(follower.id)).toEqual(['5']);
-      const unknown = leasing.keepers.get(follower.id)!.renew(7n);
-      expect(await leasing.cluster.outcome(unknown)).toBe(0);
+      expect(fixture.keys(follower.id)).toEqual(['5']);
+      const unknownRenewal = fixture.keepers.get(follower.id)!.renew(7n);
+      expect(await fixture.cluster.outcome(unknownRenewal)).toBe(0);
     },
   );
 
   it('keeps its remaining TTL across a leader change', async () => {
-    const leasing = new LeasingCluster();
-    const first = await leasing.cluster.leader();
-    await leasing.grant(first.id, 5n, 8);
-    await leasing.pass(4_000);
+    const fixture = new LeaseCluster();
+    const oldLeader = await fixture.cluster.leader();
+    await fixture.grant(oldLeader.id, 5n, 8);
+    await fixture.pass(4_000);
 
-    await leasing.cluster.kill(first.id);
-    leasing.keepers.get(first.id)!.close();
-    const next = await leasing.cluster.leader([first.id]);
-    const early = leasing.keys(next.id);
-    await leasing.pass(4_500);
+    await fixture.cluster.kill(oldLeader.id);
+    fixture.keepers.get(oldLeader.id)!.close();
+    const newLeader = await fixture.cluster.leader([oldLeader.id]);
+    const keysAfterElection = fixture.keys(newLeader.id);
+    await fixture.pass(4_500);
 
-    expect(early).toEqual(['5']);
-    expect(leasing.keys(next.id)).toEqual([]);
+    expect(keysAfterElection).toEqual(['5']);
+    expect(fixture.keys(newLeader.id)).toEqual([]);
   });
 
   it("gets its full TTL plus an election timeout under a new leader, with etcd's failover", async () => {
-    const leasing = new LeasingCluster('etcd');
-    const first = await leasing.cluster.leader();
-    await leasing.grant(first.id, 5n, 8);
-    await leasing.pass(4_000);
+    const fixture = new LeaseCluster('etcd');
+    const oldLeader = await fixture.cluster.leader();
+    await fixture.grant(oldLeader.id, 5n, 8);
+    await fixture.pass(4_000);
 
-    await leasing.cluster.kill(first.id);
-    leasing.keepers.get(first.id)!.close();
-    const next = await leasing.cluster.leader([first.id]);
-    const [follower] = [...leasing.cluster.members.keys()].filter((id) => id !== next.id);
-    await leasing.pass(8_500);
-    const late = leasing.keys(next.id);
-    const left = leasing.machines.get(follower!)!.leaseTimes.left(5n);
-    await leasing.pass(2_000);
+    await fixture.cluster.kill(oldLeader.id);
+    fixture.keepers.get(oldLeader.id)!.close();
+    const newLeader = await fixture.cluster.leader([oldLeader.id]);
+    const [follower] = [...fixture.cluster.members.keys()].filter((id) => id !== newLeader.id);
+    await fixture.pass(8_500);
+    const keysAfterTtl = fixture.keys(newLeader.id);
+    const remainingMs = fixture.machines.get(follower!)!.leaseTimes.left(5n);
+    await fixture.pass(2_000);
 
-    expect(late).toEqual(['5']);
-    expect(left).toBeGreaterThan(0);
-    expect(leasing.keys(next.id)).toEqual([]);
+    expect(keysAfterTtl).toEqual(['5']);
+    expect(remainingMs).toBeGreaterThan(0);
+    expect(fixture.keys(newLeader.id)).toEqual([]);
   });
 
   it('ignores an expiry that was proposed in an earlier term', async () => {
-    const leasing = new LeasingCluster();
-    const leader = await leasing.cluster.leader();
-    const member = leasing.members.get(leader.id)!;
-    await leasing.grant(leader.id, 5n, 60);
+    const fixture = new LeaseCluster();
+    const leader = await fixture.cluster.leader();
+    const member = fixture.members.get(leader.id)!;
+    await fixture.grant(leader.id, 5n, 60);
     const { term } = member.backend.raft;
-    const end = (decidedIn: number): Promise<unknown> =>
-      leasing.cluster.outcome(
-        member.propose(commandType.leaseExpire, encodeNumbers([BigInt(decidedIn), 99n, 5n])),
+    const expire = (proposalTerm: number): Promise<unknown> =>
+      fixture.cluster.outcome(
+        member.propose(commandType.leaseExpire, encodeNumbers([BigInt(proposalTerm), 99n, 5n])),
       );
 
-    await end(term - 1);
-    const kept = leasing.keys(leader.id);
-    await end(term);
+    await expire(term - 1);
+    const keysAfterStaleExpiry = fixture.keys(leader.id);
+    await expire(term);
 
-    expect(kept).toEqual(['5']);
-    expect(leasing.keys(leader.id)).toEqual([]);
+    expect(keysAfterStaleExpiry).toEqual(['5']);
+    expect(fixture.keys(leader.id)).toEqual([]);
   });
 });
 
 describe("a lease renewal with etcd's failover", () => {
   /** Calls `disruptLeader`, then renews a lease on `renewer`. Returns the TTL or error, and the elapsed time. */
-  async function renewedWithout(
-    lose: (leasing: LeasingCluster, leader: string) => unknown,
-    by: 'follower' | 'leader',
+  async function renewAfterLeaderLoss(
+    disruptLeader: (fixture: LeaseCluster, leader: string) => unknown,
+    renewer: 'follower' | 'leader',
   ): Promise<readonly [unknown, number]> {
-    const leasing = new LeasingCluster('etcd');
-    const leader = await leasing.cluster.leader();
-    const [follower] = await leasing.cluster.followers();
-    await leasing.grant(leader.id, 5n, 60);
-    await lose(leasing, leader.id);
-    const from = leasing.cluster.clock.now();
-    const keeper = leasing.keepers.get(by === 'leader' ? leader.id : follower.id)!;
-    const renewed = keeper.renew(5n).catch((error: unknown) => error);
-    return [await leasing.cluster.outcome(renewed), leasing.cluster.clock.now() - from];
+    const fixture = new LeaseCluster('etcd');
+    const leader = await fixture.cluster.leader();
+    const [follower] = await fixture.cluster.followers();
+    await fixture.grant(leader.id, 5n, 60);
+    await disruptLeader(fixture, leader.id);
+    const startedAt = fixture.cluster.clock.now();
+    const leaseManager = fixture.keepers.get(renewer === 'leader' ? leader.id : follower.id)!;
+    const renewal = leaseManager.renew(5n).catch((error: unknown) => error);
+    return [await fixture.cluster.outcome(renewal), fixture.cluster.clock.now() - startedAt];
   }
 
   it('waits for a new leader after the old one exits, as does a TTL query', async () => {
-    let looked: Promise<unknown> | undefined;
-    const [ttl, ms] = await renewedWithout(async ({ cluster, keepers }, leader) => {
-      const [follower] = await cluster.followers();
-      await cluster.kill(leader);
-      looked = keepers.get(follower.id)!.catchUp();
-    }, 'follower');
+    let catchingUp: Promise<unknown> | undefined;
+    const [ttl, elapsedMs] = await renewAfterLeaderLoss(
+      async ({ cluster, keepers: leaseManagers }, leader) => {
+        const [follower] = await cluster.followers();
+        await cluster.kill(leader);
+        catchingUp = leaseManagers.get(follower.id)!.catchUp();
+      },
+      'follower',
+    );
 
     expect(ttl).toBe(60);
-    expect(ms).toBeGreaterThan(electionMs);
-    expect(ms).toBeLessThan(4 * electionMs);
-    await looked;
+    expect(elapsedMs).toBeGreaterThan(electionMs);
+    expect(elapsedMs).toBeLessThan(4 * electionMs);
+    await catchingUp;
   });
 
   it('is retried when the connection to the leader is lost and restored', async () => {
-    const [ttl, ms] = await renewedWithout(async ({ cluster }, leader) => {
+    const [ttl, elapsedMs] = await renewAfterLeaderLoss(async ({ cluster }, leader) => {
       const [{ server }] = await cluster.followers();
       cluster.network.drops = ({ kind }) => kind === 'propose';
       void cluster.clock.sleep(300).then(() => {
@@ -215,32 +218,35 @@ describe("a lease renewal with etcd's failover", () => {
     }, 'follower');
 
     expect(ttl).toBe(60);
-    expect(ms).toBeLessThan(electionMs);
+    expect(elapsedMs).toBeLessThan(electionMs);
   });
 
   it('times out if the leader is unresponsive, even after a new election, as does a TTL query', async () => {
-    let looked: Promise<unknown> | undefined;
-    const [error, ms] = await renewedWithout(async ({ cluster, keepers }, leader) => {
-      const [follower] = await cluster.followers();
-      cluster.network.isolate(leader);
-      looked = keepers
-        .get(follower.id)!
-        .catchUp()
-        .catch((late: unknown) => late);
-    }, 'follower');
-    expect(await looked).toEqual(error);
+    let catchingUp: Promise<unknown> | undefined;
+    const [error, elapsedMs] = await renewAfterLeaderLoss(
+      async ({ cluster, keepers: leaseManagers }, leader) => {
+        const [follower] = await cluster.followers();
+        cluster.network.isolate(leader);
+        catchingUp = leaseManagers
+          .get(follower.id)!
+          .catchUp()
+          .catch((rejection: unknown) => rejection);
+      },
+      'follower',
+    );
+    expect(await catchingUp).toEqual(error);
 
     expect(error).toMatchObject({ code: 14, message: 'etcdserver: request timed out' });
-    expect(ms).toBeGreaterThanOrEqual(7_000);
+    expect(elapsedMs).toBeGreaterThanOrEqual(7_000);
   });
 
   it('fails with "no leader" on an isolated member', async () => {
-    const [error, ms] = await renewedWithout(
+    const [error, elapsedMs] = await renewAfterLeaderLoss(
       ({ cluster }, leader) => cluster.network.isolate(leader),
       'leader',
     );
 
     expect(error).toMatchObject({ code: 14, message: 'etcdserver: no leader' });
-    expect(ms).toBeGreaterThanOrEqual(7_000);
+    expect(elapsedMs).toBeGreaterThanOrEqual(7_000);
   });
 });

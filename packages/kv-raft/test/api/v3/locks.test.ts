@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => client[Symbol.dispose]());
 
 /** Resolves when the queue has `count` entries. */
-const queued = (name: string, count: number): Promise<true> =>
+const waitForQueueLength = (name: string, count: number): Promise<true> =>
   poll(
     async () => {
       const { kvs } = await client.call('range', { key: `${name}/`, rangeEnd: `${name}0` });
@@ -22,38 +22,39 @@ const queued = (name: string, count: number): Promise<true> =>
     { what: `${count} entries in the queue`, timeoutMs: 20_000, clock: systemClock },
   );
 
-const failureOf = (call: Promise<unknown>): Promise<unknown> => call.catch((why: unknown) => why);
+const captureError = (call: Promise<unknown>): Promise<unknown> =>
+  call.catch((error: unknown) => error);
 
 describe('a lock', () => {
   it('is granted in request order', async () => {
-    const held: bigint[] = [];
-    const take = async (lease: bigint): Promise<string> => {
+    const acquisitionOrder: bigint[] = [];
+    const acquire = async (lease: bigint): Promise<string> => {
       const { key } = await client.call('lock', { name: 'l', lease });
-      held.push(lease);
+      acquisitionOrder.push(lease);
       return key;
     };
-    const first = await take(1n);
-    const second = take(2n);
-    await queued('l', 2);
-    const third = take(3n);
-    await queued('l', 3);
+    const first = await acquire(1n);
+    const second = acquire(2n);
+    await waitForQueueLength('l', 2);
+    const third = acquire(3n);
+    await waitForQueueLength('l', 3);
 
-    expect([first, held]).toEqual(['l/1', [1n]]);
+    expect([first, acquisitionOrder]).toEqual(['l/1', [1n]]);
     await client.call('unlock', { key: first });
     await client.call('unlock', { key: await second });
     expect(await third).toBe('l/3');
-    expect(held).toEqual([1n, 2n, 3n]);
+    expect(acquisitionOrder).toEqual([1n, 2n, 3n]);
     await client.call('unlock', { key: 'l/3' });
   });
 
   it('is reentrant for the same lease, and requires an existing lease', async () => {
     const first = await client.call('lock', { name: 'm', lease: 1n });
-    const again = await client.call('lock', { name: 'm', lease: 1n });
-    const ofItsOwn = await client.call('lock', { name: 'own' });
+    const second = await client.call('lock', { name: 'm', lease: 1n });
+    const withAutoLease = await client.call('lock', { name: 'own' });
 
-    expect(again.key).toBe(first.key);
-    expect(ofItsOwn.key).toMatch(/^own\/[0-9a-f]+$/);
-    expect(await failureOf(client.call('lock', { name: 'm', lease: 99n }))).toEqual(
+    expect(second.key).toBe(first.key);
+    expect(withAutoLease.key).toMatch(/^own\/[0-9a-f]+$/);
+    expect(await captureError(client.call('lock', { name: 'm', lease: 99n }))).toEqual(
       new CallFailure(2, 'etcdserver: requested lease not found'),
     );
   });
@@ -61,19 +62,19 @@ describe('a lock', () => {
   it('drops waiters that cancel or whose lease ends', async () => {
     await client.call('leaseGrant', { id: 7n, ttl: 900 });
     await client.call('lock', { name: 'w', lease: 1n });
-    const gone = client.open('lock');
-    gone.send({ name: 'w', lease: 2n });
-    gone.end();
-    await queued('w', 2);
-    const expired = failureOf(client.call('lock', { name: 'w', lease: 7n }));
-    await queued('w', 3);
+    const canceledCall = client.open('lock');
+    canceledCall.send({ name: 'w', lease: 2n });
+    canceledCall.end();
+    await waitForQueueLength('w', 2);
+    const expired = captureError(client.call('lock', { name: 'w', lease: 7n }));
+    await waitForQueueLength('w', 3);
 
-    gone.raw.close(8);
-    await queued('w', 2);
+    canceledCall.raw.close(8);
+    await waitForQueueLength('w', 2);
     await client.call('leaseRevoke', { id: 7n });
 
     expect(await expired).toEqual(new CallFailure(2, 'mutex: session is expired'));
-    await queued('w', 1);
+    await waitForQueueLength('w', 1);
   });
 });
 
@@ -82,31 +83,31 @@ describe('an election', () => {
     const watcher = client.open('observe');
     watcher.send({ name: 'e' });
     watcher.end();
-    const seen = async (): Promise<string | undefined> => (await watcher.next())?.kv?.value;
+    const nextValue = async (): Promise<string | undefined> => (await watcher.next())?.kv?.value;
     const { leader } = await client.call('campaign', { name: 'e', lease: 1n, value: 'one' });
     const next = client.call('campaign', { name: 'e', lease: 2n, value: 'two' });
-    await queued('e', 2);
+    await waitForQueueLength('e', 2);
 
-    expect(await seen()).toBe('one');
+    expect(await nextValue()).toBe('one');
     await client.call('proclaim', { leader, value: 'first' });
-    expect(await seen()).toBe('first');
+    expect(await nextValue()).toBe('first');
     expect((await client.call('leader', { name: 'e' })).kv?.value).toBe('first');
     await client.call('resign', { leader });
-    expect(await seen()).toBe('two');
+    expect(await nextValue()).toBe('two');
     expect((await next).leader).toMatchObject({ name: 'e', key: 'e/2', lease: 2n });
-    expect(await failureOf(client.call('proclaim', { leader, value: 'late' }))).toEqual(
+    expect(await captureError(client.call('proclaim', { leader, value: 'late' }))).toEqual(
       new CallFailure(2, 'election: not leader'),
     );
     watcher.raw.close();
   });
 
   it('has no leader without candidates, and needs a leader key to resign or proclaim', async () => {
-    const missing = new CallFailure(2, '"leader" field must be provided');
+    const missingLeaderError = new CallFailure(2, '"leader" field must be provided');
 
-    expect(await failureOf(client.call('leader', { name: 'none' }))).toEqual(
+    expect(await captureError(client.call('leader', { name: 'none' }))).toEqual(
       new CallFailure(2, 'election: no leader'),
     );
-    expect(await failureOf(client.call('resign', {}))).toEqual(missing);
-    expect(await failureOf(client.call('proclaim', {}))).toEqual(missing);
+    expect(await captureError(client.call('resign', {}))).toEqual(missingLeaderError);
+    expect(await captureError(client.call('proclaim', {}))).toEqual(missingLeaderError);
   });
 });

@@ -10,13 +10,13 @@ import { V3Client } from '../../support/v3-client.js';
 const member = sharedMember(['--enable-v3', '--max-txn-ops', '10000']);
 let client: V3Client;
 const keys = Array.from({ length: 6000 }, (_, i) => `l/${String(i).padStart(4, '0')}`);
-const all = { key: 'l/', rangeEnd: 'l0' };
+const allKeys = { key: 'l/', rangeEnd: 'l0' };
 const value = 'v'.repeat(400);
 
 /** Uses two transactions, because one would exceed the request size limit. */
 async function putAll(): Promise<void> {
-  for (const some of [keys.slice(0, 3000), keys.slice(3000)]) {
-    await client.call('txn', { success: some.map((key) => ({ requestPut: { key, value } })) });
+  for (const batch of [keys.slice(0, 3000), keys.slice(3000)]) {
+    await client.call('txn', { success: batch.map((key) => ({ requestPut: { key, value } })) });
   }
 }
 
@@ -27,14 +27,17 @@ beforeAll(async () => {
 });
 afterAll(() => client[Symbol.dispose]());
 
-const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('base64');
-const rangeJson = { path: '/v3/kv/range', method: 'POST' };
-const allJson = JSON.stringify({ key: base64(all.key), range_end: base64(all.rangeEnd) });
+const base64 = (chunks: string): string => Buffer.from(chunks, 'latin1').toString('base64');
+const rangeEndpoint = { path: '/v3/kv/range', method: 'POST' };
+const allKeysJson = JSON.stringify({
+  key: base64(allKeys.key),
+  range_end: base64(allKeys.rangeEnd),
+});
 
 describe('a large range response', () => {
   it('is the same over gRPC and as chunked JSON', async () => {
-    const byGrpc = await client.call('range', all);
-    const asJson = await exchange(member.url, { ...rangeJson, body: allJson });
+    const byGrpc = await client.call('range', allKeys);
+    const asJson = await exchange(member.url, { ...rangeEndpoint, body: allKeysJson });
 
     expect(byGrpc.kvs.map(({ key }) => key)).toEqual(keys);
     expect(byGrpc.kvs.every((kv) => kv.value === value)).toBe(true);
@@ -44,19 +47,19 @@ describe('a large range response', () => {
   });
 
   it('reflects its own revision, regardless of writes while the client reads', async () => {
-    const slow = client.open('range');
-    slow.raw.pause();
-    slow.send(all);
-    slow.end();
-    const response = await open(member.url, { ...rangeJson, body: allJson });
-    const { header } = await client.call('deleteRange', all);
+    const pausedCall = client.open('range');
+    pausedCall.raw.pause();
+    pausedCall.send(allKeys);
+    pausedCall.end();
+    const response = await open(member.url, { ...rangeEndpoint, body: allKeysJson });
+    const { header } = await client.call('deleteRange', allKeys);
     await client.call('compact', { revision: header!.revision, physical: true });
-    slow.raw.resume();
-    const text: Buffer[] = [];
-    for await (const chunk of response) text.push(chunk as Buffer);
-    const asJson = readJson(rangeResponse, Buffer.concat(text));
+    pausedCall.raw.resume();
+    const chunks: Buffer[] = [];
+    for await (const chunk of response) chunks.push(chunk as Buffer);
+    const asJson = readJson(rangeResponse, Buffer.concat(chunks));
 
-    expect((await slow.next())?.kvs.map(({ key }) => key)).toEqual(keys);
+    expect((await pausedCall.next())?.kvs.map(({ key }) => key)).toEqual(keys);
     expect(asJson.kvs.map(({ key }) => key)).toEqual(keys);
   });
 });
@@ -72,8 +75,9 @@ it('rejects a response that is too large for gRPC before encoding it, also as JS
     }),
   });
 
-  const words = /^grpc: trying to send message larger than max \(2200\d{6} vs\. 2147483647\)$/;
-  const message = expect.stringMatching(words) as unknown;
+  const messagePattern =
+    /^grpc: trying to send message larger than max \(2200\d{6} vs\. 2147483647\)$/;
+  const message = expect.stringMatching(messagePattern) as unknown;
   await expect(client.call('txn', reads)).rejects.toMatchObject({ code: 8, message });
   expect([asJson.status, JSON.parse(asJson.body)]).toMatchObject([429, { code: 8, message }]);
 });
@@ -82,14 +86,14 @@ it('delivers a deletion of thousands of keys to watches in one message, or in fr
   await putAll();
   const streams = [false, true].map((fragment) => {
     const stream = client.open('watch');
-    stream.send({ createRequest: { ...all, prevKv: true, fragment } });
+    stream.send({ createRequest: { ...allKeys, prevKv: true, fragment } });
     return stream;
   });
   for (const stream of streams) await stream.next();
 
-  const { header } = await client.call('deleteRange', all);
+  const { header } = await client.call('deleteRange', allKeys);
   await client.call('put', { key: 'l/new' });
-  const [whole, cut] = await Promise.all(
+  const [unfragmented, fragmented] = await Promise.all(
     streams.map(async (stream) => {
       const responses: WatchResponse[] = [];
       const isLast = (): boolean => responses.at(-1)?.events.at(-1)?.kv?.key === 'l/new';
@@ -97,16 +101,18 @@ it('delivers a deletion of thousands of keys to watches in one message, or in fr
       return responses;
     }),
   );
-  const told = (responses: readonly WatchResponse[]): unknown[] =>
+  const eventKeys = (responses: readonly WatchResponse[]): unknown[] =>
     responses.flatMap(({ events }) => events.map(({ kv }) => kv?.key));
 
-  expect([told(whole!), told(cut!)]).toEqual(Array(2).fill([...keys, 'l/new']));
-  expect(whole![0]!.events.length).toBeGreaterThanOrEqual(keys.length);
-  expect(whole![0]!.events[0]).toMatchObject({
+  expect([eventKeys(unfragmented!), eventKeys(fragmented!)]).toEqual(
+    Array(2).fill([...keys, 'l/new']),
+  );
+  expect(unfragmented![0]!.events.length).toBeGreaterThanOrEqual(keys.length);
+  expect(unfragmented![0]!.events[0]).toMatchObject({
     type: 1,
     kv: { modRevision: header!.revision },
     prevKv: { value },
   });
-  expect(cut![0]!.fragment).toBe(true);
-  expect(cut!.at(-1)!.fragment).toBe(false);
+  expect(fragmented![0]!.fragment).toBe(true);
+  expect(fragmented!.at(-1)!.fragment).toBe(false);
 });

@@ -86,8 +86,8 @@ describe('the Cluster service', () => {
       9,
       'authentication is not enabled',
     ],
-  ])('rejects %s', async (_what, call, code, message) => {
-    const error = await call().catch((refusal: unknown) => refusal);
+  ])('rejects %s', async (_label, call, code, message) => {
+    const error = await call().catch((rejection: unknown) => rejection);
 
     expect(error).toEqual(new CallFailure(code, `etcdserver: ${message}`));
   });
@@ -96,14 +96,16 @@ describe('the Cluster service', () => {
 describe('the Maintenance service', () => {
   it('reports the status, and rejects puts while a NOSPACE alarm is active', async () => {
     const alarm = { memberId: id, alarm: alarmKind.noSpace };
-    const raised = await client.call('alarm', { ...alarm, action: alarmAction.activate });
+    const activated = await client.call('alarm', { ...alarm, action: alarmAction.activate });
     const status = await client.call('status', {});
-    const refused = await client.call('put', { key: 'a' }).catch((refusal: unknown) => refusal);
+    const rejected = await client
+      .call('put', { key: 'a' })
+      .catch((rejection: unknown) => rejection);
     const deleted = await client.call('deleteRange', { key: 'a' });
     await client.call('alarm', { ...alarm, action: alarmAction.deactivate });
     await client.call('put', { key: 'a' });
 
-    expect(raised.alarms).toEqual([alarm]);
+    expect(activated.alarms).toEqual([alarm]);
     expect(status).toMatchObject({ version: '3.6.14', leader: id });
     expect(status).toMatchObject({
       storageVersion: '3.6.0',
@@ -111,7 +113,7 @@ describe('the Maintenance service', () => {
       downgradeInfo: { enabled: false, targetVersion: '' },
     });
     expect(status.errors).toEqual([`memberID:${id} alarm:NOSPACE `]);
-    expect(refused).toEqual(new CallFailure(8, 'etcdserver: mvcc: database space exceeded'));
+    expect(rejected).toEqual(new CallFailure(8, 'etcdserver: mvcc: database space exceeded'));
     expect(deleted.deleted).toBe(0);
     expect((await client.call('alarm', {})).alarms).toEqual([]);
   });
@@ -119,7 +121,7 @@ describe('the Maintenance service', () => {
   it('rejects all changes but serves reads while a CORRUPT alarm is active', async () => {
     const alarm = { memberId: 5n, alarm: alarmKind.corrupt };
     await client.call('alarm', { ...alarm, action: alarmAction.activate });
-    const refused = await Promise.allSettled([
+    const rejected = await Promise.allSettled([
       client.call('put', { key: 'a' }),
       client.call('deleteRange', { key: 'a' }),
       client.call('txn', { success: [{ requestDeleteRange: { key: 'a' } }] }),
@@ -131,19 +133,21 @@ describe('the Maintenance service', () => {
     await client.call('alarm', { ...alarm, action: alarmAction.deactivate });
 
     const corrupt = new CallFailure(15, 'etcdserver: corrupt cluster');
-    expect(refused).toEqual(refused.map(() => ({ status: 'rejected', reason: corrupt })));
+    expect(rejected).toEqual(rejected.map(() => ({ status: 'rejected', reason: corrupt })));
   });
 
   it('rejects every downgrade', async () => {
-    const ask = (action: number, version = ''): Promise<unknown> =>
+    const downgrade = (action: number, version = ''): Promise<unknown> =>
       client.call('downgrade', { action, version });
 
-    await expect(ask(0, '3.4')).rejects.toThrow('etcdserver: invalid downgrade target version');
-    await expect(ask(1, 'old')).rejects.toThrow(
+    await expect(downgrade(0, '3.4')).rejects.toThrow(
+      'etcdserver: invalid downgrade target version',
+    );
+    await expect(downgrade(1, 'old')).rejects.toThrow(
       'etcdserver: wrong downgrade target version format',
     );
-    await expect(ask(7)).rejects.toThrow('etcdserver: unknown method');
-    expect(await ask(2)).toMatchObject({ version: '3.6' });
+    await expect(downgrade(7)).rejects.toThrow('etcdserver: unknown method');
+    expect(await downgrade(2)).toMatchObject({ version: '3.6' });
   });
 
   it('returns the same hash from Hash and HashKV', async () => {
@@ -168,18 +172,18 @@ describe('the Maintenance service', () => {
     await using directory = await temporaryDirectory();
     const path = join(directory.path, 'backup.db');
     const blobs: Buffer[] = [];
-    const left: number[] = [];
+    const remainingBytes: number[] = [];
     const stream = client.open('snapshot');
     stream.send({});
     stream.end();
-    for (let part = await stream.next(); part !== undefined; part = await stream.next()) {
-      blobs.push(Buffer.from(part.blob, 'latin1'));
-      expect(part.version).toBe('3.6.0');
-      left.push(part.remainingBytes);
+    for (let chunk = await stream.next(); chunk !== undefined; chunk = await stream.next()) {
+      blobs.push(Buffer.from(chunk.blob, 'latin1'));
+      expect(chunk.version).toBe('3.6.0');
+      remainingBytes.push(chunk.remainingBytes);
     }
     // The last chunk is a checksum, which `remainingBytes` does not count.
-    expect(left.slice(-2)).toEqual([0, 0]);
-    expect(left[0]).toBeGreaterThan(0);
+    expect(remainingBytes.slice(-2)).toEqual([0, 0]);
+    expect(remainingBytes[0]).toBeGreaterThan(0);
     await writeFile(path, Buffer.concat(blobs));
 
     using database = new DatabaseReader(path);

@@ -15,32 +15,32 @@ import { turns } from '../../support/test-cluster.js';
 it('keeps reporting leaders after installing a snapshot with a compacted history', async () => {
   const clock = new ManualClock();
   const newMachine = () => new V3Machine({ clock, defer: (run) => void setImmediate(run) });
-  const [machine, ahead] = [newMachine(), newMachine()];
-  const lead = ({ store }: V3Machine, value: string): void => {
-    const none = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
-    store.put({ key: 'e/1', value, ...none });
+  const [machine, leaderMachine] = [newMachine(), newMachine()];
+  const setLeaderValue = ({ store }: V3Machine, value: string): void => {
+    const defaults = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
+    store.put({ key: 'e/1', value, ...defaults });
   };
   const readBarrierV3 = () => Promise.resolve({ ok: true } as const);
   const member = new V3Member({ ...idleBackend, readBarrierV3 }, machine, clock);
   const watches = new Watches(member, clock, 3_000);
   onTestFinished(() => watches.close());
-  const told: (string | undefined)[] = [];
+  const observed: (string | undefined)[] = [];
   const client = {
-    send: ({ kv }: Sparse<LeaderResponse>) => told.push(kv?.value) > 0,
+    send: ({ kv }: Sparse<LeaderResponse>) => observed.push(kv?.value) > 0,
     end: () => undefined,
     fail: (error: unknown) => expect.fail(String(error)),
   };
-  const parts = { member, watches } as QueueParts;
-  const stream = new ObserveStream(parts, client, anyone);
+  const dependencies = { member, watches } as QueueParts;
+  const stream = new ObserveStream(dependencies, client, anyone);
   onTestFinished(() => stream.closed());
-  lead(machine, 'one');
+  setLeaderValue(machine, 'one');
   stream.take({ name: 'e' });
   await turns(1);
 
-  for (const value of ['one', 'two', 'three']) lead(ahead, value);
-  ahead.store.compact(ahead.store.revision);
-  machine.restore(snapshotOf(ahead));
-  lead(machine, 'four');
+  for (const value of ['one', 'two', 'three']) setLeaderValue(leaderMachine, value);
+  leaderMachine.store.compact(leaderMachine.store.revision);
+  machine.restore(snapshotOf(leaderMachine));
+  setLeaderValue(machine, 'four');
 
-  expect(told).toEqual(['one', 'three', 'four']);
+  expect(observed).toEqual(['one', 'three', 'four']);
 });

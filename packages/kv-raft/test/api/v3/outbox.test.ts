@@ -4,12 +4,12 @@ import { Outbox } from '../../../src/api/v3/outbox.js';
 
 it('ends the stream and drops queued messages if a large message fails to encode', async () => {
   const steps: string[] = [];
-  const put = (message: string): boolean | Promise<boolean> => {
+  const write = (message: string): boolean | Promise<boolean> => {
     steps.push(message);
     return message === 'long' ? Promise.reject(new Error('cannot encode')) : true;
   };
   const outbox = new Outbox(
-    put,
+    write,
     () => steps.push('free'),
     () => outbox.end(() => steps.push('ended')),
   );

@@ -16,7 +16,7 @@ import { encodeRequest } from '../../../src/disk/request-codec.js';
 import type { V3Command } from '../../../src/disk/request-codec.js';
 import { anyone } from '../../support/anyone.js';
 
-function makeMachine(): V3Machine {
+function createMachine(): V3Machine {
   const defer = (run: () => void): void => void setImmediate(run);
   const machine = new V3Machine({ clock: new ManualClock(), defer });
   for (const name of ['root', 'ann']) {
@@ -28,10 +28,10 @@ function makeMachine(): V3Machine {
 }
 
 /** Creates a lagging member, and a machine that holds the cluster's committed state. */
-function pair(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
-  const agreed = makeMachine();
-  agreed.store.put(putRequest.decode(putRequest.encode({ key: 'a', value: '1' })));
-  const behind = makeMachine();
+function createFixture(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
+  const committed = createMachine();
+  committed.store.put(putRequest.decode(putRequest.encode({ key: 'a', value: '1' })));
+  const lagging = createMachine();
   const removed: string[] = [];
   let index = 0;
   const backend: Partial<Backend> = {
@@ -45,10 +45,10 @@ function pair(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
         { kind: 'v3', ...command },
       );
       const entry = { index, term: 1, kind: 'command', data, change: undefined } as const;
-      return Promise.resolve({ ok: true, answer: agreed.apply(entry) });
+      return Promise.resolve({ ok: true, answer: committed.apply(entry) });
     },
     readBarrierV3() {
-      behind.auth.restore(agreed.auth.data());
+      lagging.auth.restore(committed.auth.data());
       return Promise.resolve({ ok: true });
     },
     removeMember(id) {
@@ -56,67 +56,72 @@ function pair(): { stale: V3Member; agreed: V3Machine; removed: string[] } {
       return Promise.resolve({ ok: false, refusal: { kind: 'not-found' } });
     },
   };
-  const stale = new V3Member(backend as Backend, behind, new ManualClock());
-  return { stale, agreed, removed };
+  const stale = new V3Member(backend as Backend, lagging, new ManualClock());
+  return { stale, agreed: committed, removed };
 }
 
 const ann: Caller = { ...anyone, metadata: { get: () => 't' } };
-const raise = { action: alarmAction.activate, memberId: 1n, alarm: alarmKind.noSpace };
+const activateAlarm = { action: alarmAction.activate, memberId: 1n, alarm: alarmKind.noSpace };
 const compaction = compactionRequest.encode({ revision: 2 });
 
 describe('a user who has lost the root role', () => {
   it.each([true, false])(
     'cannot change anything through a lagging member (auth enabled there: %s)',
-    async (on) => {
-      const { stale, agreed, removed } = pair();
+    async (isEnabledLocally) => {
+      const { stale, agreed: committed, removed } = createFixture();
       // The member may not even know yet that auth is enabled.
-      if (on) stale.machine.auth.enable();
-      agreed.auth.enable();
-      agreed.auth.revokeRole('ann', 'root');
-      const why = on ? 'permission denied' : 'user name is empty';
+      if (isEnabledLocally) stale.machine.auth.enable();
+      committed.auth.enable();
+      committed.auth.revokeRole('ann', 'root');
+      const message = isEnabledLocally ? 'permission denied' : 'user name is empty';
 
-      const keys = kvCalls(stale);
-      await expect(keys.compact({ revision: 2, physical: false }, compaction, ann)).rejects.toThrow(
-        why,
+      const kv = kvCalls(stale);
+      await expect(kv.compact({ revision: 2, physical: false }, compaction, ann)).rejects.toThrow(
+        message,
       );
       const maintenance = maintenanceCalls(stale);
-      const bytes = rpcs.alarm.request.encode(raise);
-      await expect(maintenance.alarm(raise, bytes, ann)).rejects.toThrow(why);
-      const members = clusterCalls(stale);
-      await expect(members.memberRemove({ id: 5n }, bytes, ann)).rejects.toThrow(
+      const bytes = rpcs.alarm.request.encode(activateAlarm);
+      await expect(maintenance.alarm(activateAlarm, bytes, ann)).rejects.toThrow(message);
+      const cluster = clusterCalls(stale);
+      await expect(cluster.memberRemove({ id: 5n }, bytes, ann)).rejects.toThrow(
         'permission denied',
       );
 
-      expect([agreed.store.compactRevision, agreed.alarms.all, removed]).toEqual([-1, [], []]);
+      expect([committed.store.compactRevision, committed.alarms.all, removed]).toEqual([
+        -1,
+        [],
+        [],
+      ]);
     },
   );
 });
 
 it("checks a queued range's permissions when it starts to run", async () => {
-  const { stale } = pair();
+  const { stale } = createFixture();
   const { auth, store } = stale.machine;
   auth.enable();
   const put = (key: string): unknown => store.put(putRequest.decode(putRequest.encode({ key })));
   for (let i = 0; i < 6_000; i += 1) put(`k${i}`);
-  const all = rangeRequest.encode({ key: 'k', rangeEnd: 'l', serializable: true });
-  const list = async () => kvCalls(stale).range(rangeRequest.decode(all), all, { ...ann });
+  const rangeBytes = rangeRequest.encode({ key: 'k', rangeEnd: 'l', serializable: true });
+  const list = async () =>
+    kvCalls(stale).range(rangeRequest.decode(rangeBytes), rangeBytes, { ...ann });
 
   const lists = Promise.allSettled(Array.from({ length: 2 }, list));
   auth.revokeRole('ann', 'root');
   put('k-secret');
 
-  const told = (await lists).map((one) =>
-    one.status === 'fulfilled' ? one.value.count : (one.reason as Error).message,
+  const outcomes = (await lists).map((result) =>
+    result.status === 'fulfilled' ? result.value.count : (result.reason as Error).message,
   );
-  expect(told).toEqual([6_000, 'etcdserver: permission denied']);
+  expect(outcomes).toEqual([6_000, 'etcdserver: permission denied']);
 });
 
 it('lets members compact and raise alarms on their own, without credentials', async () => {
-  const { stale, agreed } = pair();
-  agreed.auth.enable();
+  const { stale, agreed: committed } = createFixture();
+  committed.auth.enable();
 
   await stale.propose(commandType.compact, compaction);
-  await stale.propose(commandType.alarm, rpcs.alarm.request.encode(raise));
+  await stale.propose(commandType.alarm, rpcs.alarm.request.encode(activateAlarm));
 
-  expect([agreed.store.compactRevision, agreed.alarms.all.length]).toEqual([2, 1]);
+  expect([committed.store.compactRevision, committed.alarms.all.length]).toEqual([2, 1]);
 });

@@ -11,8 +11,8 @@ import { CallFailure, V3Client } from '../../support/v3-client.js';
 it('can stop after peers connected during its startup', async () => {
   await using directory = await temporaryDirectory();
   const [port = 0] = await freePorts(1);
-  const listen = ['--listen-peer-urls', `http://127.0.0.1:${port}`, '--enable-v3'];
-  const words = [...singleMemberWords(directory.path), ...listen];
+  const listenArgs = ['--listen-peer-urls', `http://127.0.0.1:${port}`, '--enable-v3'];
+  const args = [...singleMemberWords(directory.path), ...listenArgs];
   const sockets: Socket[] = [];
   let isStarted = false;
   const dial = (): void => {
@@ -23,9 +23,9 @@ it('can stop after peers connected during its startup', async () => {
   };
   dial();
 
-  const started = await start(words);
+  const member = await start(args);
   isStarted = true;
-  await started.stop({ graceMs: 0 });
+  await member.stop({ graceMs: 0 });
 
   expect(sockets.length).toBeGreaterThan(1);
   for (const socket of sockets) socket.destroy();
@@ -33,26 +33,26 @@ it('can stop after peers connected during its startup', async () => {
 
 it('fails keep-alive streams on shutdown instead of waiting for them', async () => {
   await using directory = await temporaryDirectory();
-  const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const started = await start(words);
-  using client = new V3Client(started.clientUrls[0]!);
+  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await start(args);
+  using client = new V3Client(member.clientUrls[0]!);
   const stream = client.open('leaseKeepAlive');
   stream.send({ id: 5n });
   await stream.next();
 
-  const [end] = await Promise.allSettled([stream.next(), started.stop({ graceMs: 60_000 })]);
+  const [outcome] = await Promise.allSettled([stream.next(), member.stop({ graceMs: 60_000 })]);
 
   const reason = new CallFailure(14, 'etcdserver: server stopped');
-  expect(end).toEqual({ status: 'rejected', reason });
+  expect(outcome).toEqual({ status: 'rejected', reason });
 });
 
 it('stops promptly even if clients keep reconnecting', async () => {
   await using directory = await temporaryDirectory();
-  const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const started = await start(words);
-  const [url = ''] = started.clientUrls;
+  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await start(args);
+  const [url = ''] = member.clientUrls;
   let isStopped = false;
-  const watchAgain = async (): Promise<void> => {
+  const watchRepeatedly = async (): Promise<void> => {
     while (!isStopped) {
       using client = new V3Client(url);
       const watch = client.open('watch');
@@ -61,12 +61,12 @@ it('stops promptly even if clients keep reconnecting', async () => {
       await watch.next().catch(() => undefined);
     }
   };
-  const clients = Array.from({ length: 20 }, watchAgain);
+  const clients = Array.from({ length: 20 }, watchRepeatedly);
   using first = new V3Client(url);
   await first.call('range', { key: 'a' });
 
   // The test times out if the member waits for this grace period.
-  await started.stop({ graceMs: 600_000 });
+  await member.stop({ graceMs: 600_000 });
   isStopped = true;
 
   await Promise.all(clients);
@@ -74,43 +74,43 @@ it('stops promptly even if clients keep reconnecting', async () => {
 
 it("drops open calls without an error after the grace period, with etcd's failover", async () => {
   await using directory = await temporaryDirectory();
-  const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=etcd'];
-  const started = await start(words);
-  const [url = ''] = started.clientUrls;
+  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=etcd'];
+  const member = await start(args);
+  const [url = ''] = member.clientUrls;
   using client = new V3Client(url);
   const renewals = client.open('leaseKeepAlive');
   const watch = client.open('watch');
   renewals.send({ id: 5n });
   watch.send({ createRequest: { key: 'a' } });
   const body = '{"create_request":{"key":"YQ=="}}';
-  const inJson = await open(url, { method: 'POST', path: '/v3/watch', body });
-  await Promise.all([renewals.next(), watch.next(), once(inJson, 'data')]);
+  const jsonWatch = await open(url, { method: 'POST', path: '/v3/watch', body });
+  await Promise.all([renewals.next(), watch.next(), once(jsonWatch, 'data')]);
 
-  const ends = Promise.allSettled([renewals.next(), watch.next(), finish(inJson)]);
-  await started.stop({ graceMs: 20 });
+  const outcomes = Promise.allSettled([renewals.next(), watch.next(), finish(jsonWatch)]);
+  await member.stop({ graceMs: 20 });
 
   // The gRPC streams end with neither a message nor a status.
-  const nothing = { status: 'fulfilled', value: undefined };
-  const cut = {
+  const silentEnd = { status: 'fulfilled', value: undefined };
+  const connectionReset = {
     status: 'rejected',
     reason: expect.objectContaining({ code: 'ECONNRESET' }) as unknown,
   };
-  expect(await ends).toEqual([nothing, nothing, cut]);
+  expect(await outcomes).toEqual([silentEnd, silentEnd, connectionReset]);
 });
 
 it('rejects JSON calls during shutdown with an error that shows they were not executed', async () => {
   await using directory = await temporaryDirectory();
-  const words = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
-  const started = await start(words);
+  const args = [...singleMemberWords(directory.path), '--enable-v3', '--failover=quick'];
+  const member = await start(args);
   const put = { method: 'POST', body: '{"key":"YQ==","value":"MQ=="}' };
 
-  const stopping = started.stop({ graceMs: 5_000 });
-  const late = await fetch(`${started.clientUrls[0]!}/v3/kv/put`, put);
-  const answer: unknown = await late.json();
+  const stopping = member.stop({ graceMs: 5_000 });
+  const response = await fetch(`${member.clientUrls[0]!}/v3/kv/put`, put);
+  const body: unknown = await response.json();
   await stopping;
 
-  expect(late.status).toBe(503);
-  expect(answer).toMatchObject({
+  expect(response.status).toBe(503);
+  expect(body).toMatchObject({
     code: 14,
     message: 'etcdserver: not capable: this member is shutting down',
   });

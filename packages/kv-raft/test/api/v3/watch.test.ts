@@ -17,12 +17,14 @@ async function put(key: string, value = ''): Promise<number> {
 }
 
 /** Reduces a response to the fields that the tests compare. */
-function brief(response: WatchResponse | undefined): unknown {
+function summarize(response: WatchResponse | undefined): unknown {
   const { watchId, created, canceled, compactRevision, cancelReason, events } = response!;
-  const flags = Object.entries({ created, canceled }).flatMap(([name, is]) => (is ? [name] : []));
-  const told = events.map(({ type, kv }) => `${type === 1 ? '-' : '+'}${kv?.key}`);
-  const more = [compactRevision, cancelReason].filter((one) => one !== 0 && one !== '');
-  return [watchId, ...flags, ...told, ...more];
+  const flags = Object.entries({ created, canceled }).flatMap(([name, isSet]) =>
+    isSet ? [name] : [],
+  );
+  const changes = events.map(({ type, kv }) => `${type === 1 ? '-' : '+'}${kv?.key}`);
+  const details = [compactRevision, cancelReason].filter((value) => value !== 0 && value !== '');
+  return [watchId, ...flags, ...changes, ...details];
 }
 
 describe('a watch', () => {
@@ -37,17 +39,17 @@ describe('a watch', () => {
     });
     const [first, second] = [await stream.next(), await stream.next()];
     stream.send({ cancelRequest: { watchId: 0 } });
-    const cancelled = await stream.next();
+    const canceled = await stream.next();
     stream.end();
 
     expect(created).toMatchObject({ created: true, header: { revision: revision - 1 } });
-    expect([brief(first), brief(second)]).toEqual([
+    expect([summarize(first), summarize(second)]).toEqual([
       [0, '+w/a'],
       [0, '+w/b', '-w/a'],
     ]);
     expect(first?.header?.revision).toBe(revision);
     expect(second?.events[1]?.prevKv?.value).toBe('1');
-    expect(brief(cancelled)).toEqual([0, 'canceled']);
+    expect(summarize(canceled)).toEqual([0, 'canceled']);
   });
 
   it('starts at the requested revision, and explains why it rejects a request', async () => {
@@ -55,21 +57,21 @@ describe('a watch', () => {
     await put('h', '2');
     await client.call('compact', { revision });
     const stream = client.open('watch');
-    const answers: unknown[] = [];
-    const ask = async (request: object, count = 1): Promise<void> => {
+    const responses: unknown[] = [];
+    const createWatch = async (request: object, count = 1): Promise<void> => {
       stream.send({ createRequest: { key: 'h', ...request } });
-      for (let i = 0; i < count; i += 1) answers.push(brief(await stream.next()));
+      for (let i = 0; i < count; i += 1) responses.push(summarize(await stream.next()));
     };
 
-    await ask({ startRevision: revision }, 2);
-    await ask({ startRevision: revision - 1 }, 2);
-    await ask({ watchId: 7 });
-    await ask({ watchId: 7 });
-    await ask({ rangeEnd: 'a' });
-    await ask({ startRevision: -1 });
+    await createWatch({ startRevision: revision }, 2);
+    await createWatch({ startRevision: revision - 1 }, 2);
+    await createWatch({ watchId: 7 });
+    await createWatch({ watchId: 7 });
+    await createWatch({ rangeEnd: 'a' });
+    await createWatch({ startRevision: -1 });
     stream.end();
 
-    expect(answers).toEqual([
+    expect(responses).toEqual([
       [0, 'created'],
       [0, '+h', '+h'],
       [1, 'created'],
@@ -104,7 +106,7 @@ describe('a watch', () => {
     stream.end();
 
     expect(keys).toEqual([...Array.from({ length: count }, (_, i) => `s/${100 + i}`), 's/last']);
-    expect(brief(progress)).toEqual([-1]);
+    expect(summarize(progress)).toEqual([-1]);
     expect(progress?.header?.revision).toBe(
       (await client.call('range', { key: 'a' })).header?.revision,
     );

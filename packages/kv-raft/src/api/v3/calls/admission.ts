@@ -12,17 +12,20 @@ import { refusal } from './refusals.js';
 
 type AnyUnary = UnaryCall<object, object>;
 type AnyStream = StreamCall<object, object>;
-type Member = { readonly backend: Backend; readonly callers: Pick<Callers, 'tokenOnItsWay'> };
+type AdmissionMember = {
+  readonly backend: Backend;
+  readonly callers: Pick<Callers, 'tokenOnItsWay'>;
+};
 
 export class Admission {
-  readonly #member: Member;
+  readonly #member: AdmissionMember;
   readonly #electionMs: number;
-  readonly #demand: LeaderDemand;
+  readonly #leaderMonitor: LeaderDemand;
 
-  constructor(member: Member, clock: Clock, electionMs: number) {
+  constructor(member: AdmissionMember, clock: Clock, electionMs: number) {
     this.#member = member;
     this.#electionMs = electionMs;
-    this.#demand = new LeaderDemand(member.backend, clock, electionMs);
+    this.#leaderMonitor = new LeaderDemand(member.backend, clock, electionMs);
   }
 
   /** Runs the unary call `name` if it is admitted. Otherwise throws a `GrpcError`. */
@@ -34,39 +37,41 @@ export class Admission {
     caller: Caller,
   ): ReturnType<AnyUnary> {
     const { backend, callers } = this.#member;
-    if (backend.isLearner && !isLocal(name, request)) throw refusal('notForLearners');
-    if (wantsLeader(caller)) this.#demandLeader();
-    const arrival = callers.tokenOnItsWay(caller);
-    if (arrival === undefined) return call(request, bytes, caller);
-    return callLater(arrival, (kept) => call(request, kept, caller), bytes, caller);
+    if (backend.isLearner && !isAllowedOnLearner(name, request)) throw refusal('notForLearners');
+    if (requiresLeader(caller)) this.#requireLeader();
+    const tokenArrival = callers.tokenOnItsWay(caller);
+    if (tokenArrival === undefined) return call(request, bytes, caller);
+    return callLater(tokenArrival, (bytesCopy) => call(request, bytesCopy, caller), bytes, caller);
   }
 
   /** Opens the stream `name` if it is admitted. Otherwise throws a `GrpcError`. */
   open(name: RpcName, open: AnyStream, client: Client<object>, caller: Caller): OpenStream<object> {
     const { backend, callers } = this.#member;
     if (backend.isLearner && name !== 'snapshot') throw refusal('notForLearners');
-    const openFor = (one: Client<object>): OpenStream<object> => {
-      const arrival = callers.tokenOnItsWay(caller);
-      if (arrival === undefined) return open(one, caller);
-      return openLater(arrival, () => open(one, caller), one);
+    const openWithToken = (streamClient: Client<object>): OpenStream<object> => {
+      const tokenArrival = callers.tokenOnItsWay(caller);
+      if (tokenArrival === undefined) return open(streamClient, caller);
+      return openLater(tokenArrival, () => open(streamClient, caller), streamClient);
     };
-    if (!wantsLeader(caller)) return openFor(client);
-    this.#demandLeader();
-    return backend.failover === 'quick' ? openFor(client) : this.#demand.open(openFor, client);
+    if (!requiresLeader(caller)) return openWithToken(client);
+    this.#requireLeader();
+    return backend.failover === 'quick'
+      ? openWithToken(client)
+      : this.#leaderMonitor.open(openWithToken, client);
   }
 
   close(): void {
-    this.#demand.close();
+    this.#leaderMonitor.close();
   }
 
-  #demandLeader(): void {
+  #requireLeader(): void {
     const { failover, raft } = this.#member.backend;
-    const isWithout =
+    const isLeaderless =
       failover === 'quick'
         ? // Go clients abandon their watches on this error, so a mere election must not trigger it.
           raft.leaderlessMs > leaderlessMax * this.#electionMs
         : raft.leaderId === undefined;
-    if (isWithout) throw refusal('noLeader');
+    if (isLeaderless) throw refusal('noLeader');
   }
 }
 
@@ -74,11 +79,11 @@ export class Admission {
  * A learner serves only calls that use local state alone. It may lag without knowing it, so it
  * leaves all other calls to the voters.
  */
-function isLocal(name: RpcName, request: object): boolean {
-  const isPlainRead = 'serializable' in request && request.serializable === true;
-  return name === 'status' || (name === 'range' && isPlainRead);
+function isAllowedOnLearner(name: RpcName, request: object): boolean {
+  const isSerializable = 'serializable' in request && request.serializable === true;
+  return name === 'status' || (name === 'range' && isSerializable);
 }
 
-function wantsLeader({ metadata }: Caller): boolean {
+function requiresLeader({ metadata }: Caller): boolean {
   return metadata.get('hasleader') === 'true';
 }

@@ -17,14 +17,14 @@ import type { AuthChangeName } from '../machine/auth-changes.js';
 import type { Caller } from './callers.js';
 import type { WebTokens } from './web-tokens.js';
 
-const tokenLetters = 16;
-const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
+const tokenLength = 16;
+const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
 export function authCalls(member: V3Member, passwords: Passwords, webTokens?: WebTokens) {
   return {
-    ...plainChanges(member),
+    ...directChanges(member),
     ...passwordChanges(member, passwords),
-    ...logins(member, passwords, webTokens),
+    ...loginCalls(member, passwords, webTokens),
     ...readCalls(member),
   } satisfies UnaryCalls;
 }
@@ -32,7 +32,7 @@ export function authCalls(member: V3Member, passwords: Passwords, webTokens?: We
 /** Calls that hash a password before they are proposed. */
 function passwordChanges(member: V3Member, passwords: Passwords) {
   const { callers } = member;
-  const hashed = async (password: string): Promise<string> => {
+  const hashPassword = async (password: string): Promise<string> => {
     if (Buffer.byteLength(password) > passwordBytesMax) {
       const message = `bcrypt: password length exceeds ${passwordBytesMax} bytes`;
       throw new GrpcError(grpcStatus.unknown, message);
@@ -44,22 +44,22 @@ function passwordChanges(member: V3Member, passwords: Passwords) {
   return {
     async userAdd({ name, password, options }, _bytes, caller) {
       callers.demandRoot(caller);
-      const hashedPassword = options?.noPassword === true ? '' : await hashed(password);
+      const hashedPassword = options?.noPassword === true ? '' : await hashPassword(password);
       const bytes = rpcs.userAdd.request.encode({ name, options, hashedPassword });
       return member.write<HeaderResponse>(commandType.userAdd, bytes, caller);
     },
-    async userChangePassword({ name, password, hashedPassword: given }, _bytes, caller) {
+    async userChangePassword({ name, password, hashedPassword: providedHash }, _bytes, caller) {
       callers.demandRoot(caller);
-      const hashedPassword = password === '' ? given : await hashed(password);
+      const hashedPassword = password === '' ? providedHash : await hashPassword(password);
       const bytes = rpcs.userChangePassword.request.encode({ name, hashedPassword });
       return member.write<HeaderResponse>(commandType.userChangePassword, bytes, caller);
     },
   } satisfies UnaryCalls;
 }
 
-function logins(member: V3Member, passwords: Passwords, webTokens: WebTokens | undefined) {
+function loginCalls(member: V3Member, passwords: Passwords, webTokens: WebTokens | undefined) {
   const { auth, store } = member.machine;
-  const simpleToken = async (name: string): Promise<string> => {
+  const issueSimpleToken = async (name: string): Promise<string> => {
     const login = internalAuthenticateRequest.encode({ name, simpleToken: randomLetters() });
     return (await member.propose<{ token: string }>(commandType.authenticate, login)).token;
   };
@@ -70,12 +70,12 @@ function logins(member: V3Member, passwords: Passwords, webTokens: WebTokens | u
         if (!auth.enabled) throw refusal('authNotEnabled');
         const { revision } = auth;
         const user = auth.user(name);
-        if (user?.noPassword === true) throw new GrpcError(grpcStatus.unknown, noPasswordText);
+        if (user?.noPassword === true) throw new GrpcError(grpcStatus.unknown, noPasswordMessage);
         const { address } = senderOf({ socket });
         const verdict = await passwords.verify({ name, password }, user?.password, address);
         if (verdict === 'busy') throw refusal('tooManyRequests');
         if (verdict === 'wrong') throw refusal('authenticationFailed');
-        const token = webTokens?.issue({ name, revision }) ?? (await simpleToken(name));
+        const token = webTokens?.issue({ name, revision }) ?? (await issueSimpleToken(name));
         // A JWT login bypasses the log, so catch up with the latest user changes explicitly.
         if (webTokens !== undefined) await member.catchUp();
         // Retry if the auth data changed meanwhile, because the password may have changed.
@@ -88,22 +88,22 @@ function logins(member: V3Member, passwords: Passwords, webTokens: WebTokens | u
 function readCalls(member: V3Member) {
   const { auth, store } = member.machine;
   const { callers } = member;
-  const header = () => member.header(store.revision);
+  const currentHeader = () => member.header(store.revision);
   return {
     async authStatus(_request, _bytes, caller) {
       await member.catchUp();
       callers.demandRoot(caller);
-      return { header: header(), enabled: auth.enabled, authRevision: auth.revision };
+      return { header: currentHeader(), enabled: auth.enabled, authRevision: auth.revision };
     },
     async userList(_request, _bytes, caller) {
       await member.catchUp();
       callers.demandRoot(caller);
-      return { header: header(), users: auth.userNames() };
+      return { header: currentHeader(), users: auth.userNames() };
     },
     async roleList(_request, _bytes, caller) {
       await member.catchUp();
       callers.demandRoot(caller);
-      return { header: header(), roles: auth.roleNames() };
+      return { header: currentHeader(), roles: auth.roleNames() };
     },
     /** Users may read their own record and their own roles without being root. */
     async userGet({ name }, _bytes, caller) {
@@ -111,41 +111,47 @@ function readCalls(member: V3Member) {
       if (callers.askerOf(caller).name !== name) callers.demandRoot(caller);
       const user = auth.user(name);
       if (user === undefined) throw refusal('userNotFound');
-      return { header: header(), roles: user.roles };
+      return { header: currentHeader(), roles: user.roles };
     },
     async roleGet({ role: name }, _bytes, caller) {
       await member.catchUp();
-      const asker = auth.user(callers.askerOf(caller).name);
-      if (asker?.roles.includes(name) !== true) callers.demandRoot(caller);
+      const currentUser = auth.user(callers.askerOf(caller).name);
+      if (currentUser?.roles.includes(name) !== true) callers.demandRoot(caller);
       const role = auth.role(name);
       if (role === undefined) throw refusal('roleNotFound');
-      return { header: header(), perm: name === rootName ? [everything] : role.permissions };
+      return {
+        header: currentHeader(),
+        perm: name === rootName ? [allKeysPermission] : role.permissions,
+      };
     },
   } satisfies UnaryCalls;
 }
 
 /** The permission that is reported for the root role, regardless of its actual grants. */
-const everything = { permType: 2, key: '', rangeEnd: '\0' };
+const allKeysPermission = { permType: 2, key: '', rangeEnd: '\0' };
 
-const noPasswordText = 'auth: authentication failed, password was given for no password user';
+const noPasswordMessage = 'auth: authentication failed, password was given for no password user';
 
 function randomLetters(): string {
-  return Array.from({ length: tokenLetters }, () => letters[randomInt(letters.length)]).join('');
+  return Array.from(
+    { length: tokenLength },
+    () => tokenAlphabet[randomInt(tokenAlphabet.length)],
+  ).join('');
 }
 
-type Change = (
+type ChangeCall = (
   request: object,
   bytes: Uint8Array,
   caller: Caller,
 ) => Promise<{ header: ReturnType<V3Member['header']> }>;
 
 /** Calls whose requests are proposed unchanged. */
-function plainChanges(member: V3Member) {
-  const call =
-    (name: AuthChangeName): Change =>
+function directChanges(member: V3Member) {
+  const createCall =
+    (name: AuthChangeName): ChangeCall =>
     (_request, bytes, caller) =>
       member.write<HeaderResponse>(commandType[name], bytes, caller);
-  return Object.fromEntries(authChangeNames.map((name) => [name, call(name)])) as {
-    readonly [Name in AuthChangeName]: Change;
+  return Object.fromEntries(authChangeNames.map((name) => [name, createCall(name)])) as {
+    readonly [Name in AuthChangeName]: ChangeCall;
   };
 }

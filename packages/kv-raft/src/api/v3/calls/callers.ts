@@ -16,18 +16,18 @@ export type Caller = {
   readonly isJson?: boolean;
 };
 
-type Log = { readonly appliedIndex: () => number; readonly catchUp: () => Promise<void> };
+type LogProgress = { readonly appliedIndex: () => number; readonly catchUp: () => Promise<void> };
 
 export class Callers {
   readonly #auth: AuthStore;
   readonly #tokens: Tokens;
   readonly #webTokens: WebTokens | undefined;
-  readonly #log: Log;
+  readonly #log: LogProgress;
   /** Cached per connection, because reading a certificate is slow and connections are long-lived. */
-  readonly #certified = new WeakMap<Socket, string | undefined>();
+  readonly #commonNames = new WeakMap<Socket, string | undefined>();
 
   /** If `webTokens` is given, simple tokens are not accepted. */
-  constructor(auth: AuthStore, tokens: Tokens, log: Log, webTokens?: WebTokens) {
+  constructor(auth: AuthStore, tokens: Tokens, log: LogProgress, webTokens?: WebTokens) {
     this.#auth = auth;
     this.#tokens = tokens;
     this.#log = log;
@@ -43,11 +43,11 @@ export class Callers {
     if (!enabled) return nobody;
     const token = tokenOf(caller);
     if (token !== undefined && this.#webTokens !== undefined) {
-      const asker = this.#webTokens.read(token);
-      if (asker === undefined) throw refusal('invalidAuthToken');
-      return asker;
+      const requester = this.#webTokens.read(token);
+      if (requester === undefined) throw refusal('invalidAuthToken');
+      return requester;
     }
-    const name = token === undefined ? this.#certifiedName(caller) : this.#tokens.use(token);
+    const name = token === undefined ? this.#certificateName(caller) : this.#tokens.use(token);
     if (name !== undefined) return { name, revision };
     if (token !== undefined) throw refusal('invalidAuthToken');
     return nobody;
@@ -63,10 +63,10 @@ export class Callers {
     return () => {
       if (name === undefined) {
         this.demandUser(caller);
-        const asker = this.askerOf(caller);
-        const isLasting = this.#webTokens === undefined || tokenOf(caller) === undefined;
-        if (isLasting || asker === nobody) return asker;
-        name = asker.name;
+        const requester = this.askerOf(caller);
+        const isCheckedEachTime = this.#webTokens === undefined || tokenOf(caller) === undefined;
+        if (isCheckedEachTime || requester === nobody) return requester;
+        name = requester.name;
       }
       return { name, revision: this.#auth.revision };
     };
@@ -96,10 +96,11 @@ export class Callers {
     return index > this.#log.appliedIndex() ? this.#log.catchUp() : undefined;
   }
 
-  #certifiedName({ socket, isJson }: Caller): string | undefined {
+  #certificateName({ socket, isJson }: Caller): string | undefined {
     if (isJson === true) return undefined;
-    if (!this.#certified.has(socket)) this.#certified.set(socket, senderOf({ socket }).commonName);
-    return this.#certified.get(socket);
+    if (!this.#commonNames.has(socket))
+      this.#commonNames.set(socket, senderOf({ socket }).commonName);
+    return this.#commonNames.get(socket);
   }
 }
 

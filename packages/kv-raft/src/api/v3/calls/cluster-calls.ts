@@ -16,13 +16,16 @@ import type { V3Member } from './v3-member.js';
 
 export function clusterCalls(member: V3Member) {
   const { backend, callers } = member;
-  const listed = () => ({ header: member.header(0), members: backend.members().map(entryOf) });
-  const changed = (outcome: MemberOutcome) => {
-    if (!outcome.ok) throw refusalOf(outcome.refusal);
-    return { ...listed(), member: entryOf(outcome.member) };
+  const listResponse = () => ({
+    header: member.header(0),
+    members: backend.members().map(toMemberEntry),
+  });
+  const toChangeResponse = (outcome: MemberOutcome) => {
+    if (!outcome.ok) throw toGrpcError(outcome.refusal);
+    return { ...listResponse(), member: toMemberEntry(outcome.member) };
   };
   /** Catch up first, because a lagging member may not know that a permission was revoked. */
-  const demandRoot = async (caller: Caller): Promise<void> => {
+  const requireRoot = async (caller: Caller): Promise<void> => {
     await member.catchUp();
     callers.demandRoot(caller);
   };
@@ -30,47 +33,54 @@ export function clusterCalls(member: V3Member) {
     memberList({ linearizable }, _bytes, caller) {
       const list = () => {
         callers.demandUser(caller);
-        return listed();
+        return listResponse();
       };
       return linearizable ? member.catchUp().then(list) : list();
     },
     async memberAdd({ peerUrls, isLearner }, _bytes, caller) {
       checkUrls(peerUrls);
-      await demandRoot(caller);
-      return changed(
+      await requireRoot(caller);
+      return toChangeResponse(
         await (isLearner ? backend.addLearner(peerUrls) : backend.addMember(peerUrls)),
       );
     },
     async memberRemove({ id }, _bytes, caller) {
-      await demandRoot(caller);
-      return changed(await backend.removeMember(id.toString(16)));
+      await requireRoot(caller);
+      return toChangeResponse(await backend.removeMember(id.toString(16)));
     },
     async memberUpdate({ id, peerUrls }, _bytes, caller) {
-      await demandRoot(caller);
-      if (!backend.members().some((one) => idOf(one.id) === id)) throw refusal('memberNotFound');
+      await requireRoot(caller);
+      if (!backend.members().some((candidate) => idOf(candidate.id) === id))
+        throw refusal('memberNotFound');
       checkUrls(peerUrls);
-      return changed(await backend.updateMember(id.toString(16), peerUrls));
+      return toChangeResponse(await backend.updateMember(id.toString(16), peerUrls));
     },
     async memberPromote({ id }, _bytes, caller) {
-      await demandRoot(caller);
-      return changed(await backend.promoteMember(id.toString(16)));
+      await requireRoot(caller);
+      return toChangeResponse(await backend.promoteMember(id.toString(16)));
     },
   } satisfies UnaryCalls;
 }
 
-function entryOf({ id, name, peerUrls, clientUrls, isLearner = false }: Member): V3MemberEntry {
+function toMemberEntry({
+  id,
+  name,
+  peerUrls,
+  clientUrls,
+  isLearner = false,
+}: Member): V3MemberEntry {
   return { id: idOf(id), name, peerUrls, clientUrls, isLearner };
 }
 
 /** In a real etcd, an unparsable URL would crash every member. */
 function checkUrls(urls: readonly string[]): void {
-  const isSound = (url: string): boolean =>
+  const isValid = (url: string): boolean =>
     /^https?:\/\/[^/?#]+:\d+$/.test(url) && URL.canParse(url);
-  if (urls.length === 0 || !urls.every(isSound)) throw refusal('invalidMemberUrls');
+  if (urls.length === 0 || !urls.every(isValid)) throw refusal('invalidMemberUrls');
 }
 
-function refusalOf(why: MemberRefusal): GrpcError {
-  switch (why.kind) {
+function toGrpcError(rejection: MemberRefusal): GrpcError {
+  switch (rejection.kind) {
     case 'id-exists':
       return refusal('memberExists');
     case 'peer-url-exists':
@@ -83,13 +93,13 @@ function refusalOf(why: MemberRefusal): GrpcError {
     case 'unhealthy':
       return refusal('unhealthyCluster');
     case 'learner':
-      return refusal(learnerCauses[why.problem]);
+      return refusal(learnerFailures[rejection.problem]);
     case 'failed':
-      return raftRefusal(why.failure, why.message);
+      return raftRefusal(rejection.failure, rejection.message);
   }
 }
 
-const learnerCauses: Readonly<Record<LearnerProblem, Cause>> = {
+const learnerFailures: Readonly<Record<LearnerProblem, Cause>> = {
   'too-many': 'tooManyLearners',
   'votes-already': 'memberNotLearner',
   'not-ready': 'learnerNotReady',

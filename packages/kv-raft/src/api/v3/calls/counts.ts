@@ -49,14 +49,14 @@ export class V3Counts {
 
   transacted({ responses }: Pick<TxnResponse, 'responses'>): void {
     if (responses.length > 1) this.transactions += 1;
-    for (const one of responses) this.#operated(one);
+    for (const operation of responses) this.#recordOperation(operation);
   }
 
-  #operated(operation: ResponseOp): void {
+  #recordOperation(operation: ResponseOp): void {
     const { responsePut, responseDeleteRange, responseRange, responseTxn } = operation;
     if (responsePut !== undefined) this.puts += 1;
     else if (responseDeleteRange !== undefined) this.deletions += 1;
     else if (responseRange !== undefined) this.ranges += 1;
-    else for (const one of responseTxn?.responses ?? []) this.#operated(one);
+    else for (const nested of responseTxn?.responses ?? []) this.#recordOperation(nested);
   }
 }

@@ -26,30 +26,32 @@ export function kvCalls(member: V3Member) {
   const { callers, times } = member;
   return {
     range(request, _bytes, caller): Answer<RangeResponse> {
-      const askedAt = times.now();
+      const requestedAt = times.now();
       refuse(checkRange(request));
-      const judge = () => {
+      const authorize = () => {
         refuse(access.refusalOfRange(callers.askerOf(caller), request));
         member.counts.ranges += 1;
       };
       const read = () => {
-        const beganAt = request.serializable ? askedAt : times.now();
+        const startedAt = request.serializable ? requestedAt : times.now();
         if (request.rangeEnd !== '') {
-          const parts = judged(judge, store.rangeInParts(request));
-          return whenDone(scheduler.run(parts, caller), (found) => {
-            times.ranged(found.ok, askedAt, beganAt);
-            return member.answer(found);
+          const steps = withAuthorization(authorize, store.rangeInParts(request));
+          return whenDone(scheduler.run(steps, caller), (result) => {
+            times.ranged(result.ok, requestedAt, startedAt);
+            return member.answer(result);
           });
         }
-        judge();
-        const found = store.range(request);
-        times.ranged(found.ok, askedAt, beganAt);
-        return member.answer(found);
+        authorize();
+        const result = store.range(request);
+        times.ranged(result.ok, requestedAt, startedAt);
+        return member.answer(result);
       };
       if (request.serializable) return read();
-      const wait = member.catchUp();
+      const barrier = member.catchUp();
       // Reading a single key is cheaper than tracking whether its client cancels.
-      return request.rangeEnd === '' ? wait.then(read) : scheduler.runBehind(wait, read, caller);
+      return request.rangeEnd === ''
+        ? barrier.then(read)
+        : scheduler.runBehind(barrier, read, caller);
     },
     put(request, bytes, caller) {
       refuse(checkPut(request));
@@ -67,12 +69,12 @@ export function kvCalls(member: V3Member) {
         demandSpace(member, bytesOfTxn(request));
         return member.write<TxnResponse>(commandType.txn, bytes, caller);
       }
-      const judge = () => refuse(access.refusalOfTxn(callers.askerOf(caller), request));
+      const authorize = () => refuse(access.refusalOfTxn(callers.askerOf(caller), request));
       const read = () => {
-        const beganAt = times.now();
-        const parts = judged(judge, store.readTxnInParts(request));
-        return whenDone(scheduler.run(parts, caller), (result) => {
-          times.transacted(beganAt);
+        const startedAt = times.now();
+        const steps = withAuthorization(authorize, store.readTxnInParts(request));
+        return whenDone(scheduler.run(steps, caller), (result) => {
+          times.transacted(startedAt);
           if (result.ok) member.counts.transacted(result.response);
           return member.answer(result);
         });
@@ -93,7 +95,7 @@ export function kvCalls(member: V3Member) {
  * Checks permissions when the read actually starts, which may be after a wait, because it returns
  * the data as of that moment.
  */
-function* judged<Value>(judge: () => void, parts: Generator<undefined, Value>) {
-  judge();
-  return yield* parts;
+function* withAuthorization<Value>(authorize: () => void, steps: Generator<undefined, Value>) {
+  authorize();
+  return yield* steps;
 }

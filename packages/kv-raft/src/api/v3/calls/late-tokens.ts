@@ -4,48 +4,48 @@ import type { Client, OpenStream } from './calls.js';
 import { refusal } from './refusals.js';
 
 /** `call` receives a copy of `bytes`, because the original is only valid during the request. */
-export function callLater<Answer>(
-  arrival: Promise<void>,
-  call: (bytes: Uint8Array) => Answer | Promise<Answer>,
+export function callLater<Response>(
+  tokenArrival: Promise<void>,
+  call: (bytes: Uint8Array) => Response | Promise<Response>,
   bytes: Uint8Array,
   caller: Caller,
-): Promise<Answer> {
-  const kept = Buffer.from(bytes);
-  let isGone = false;
-  caller.onCancel = () => (isGone = true);
-  return arrival.then(() => {
-    if (isGone) throw refusal('requestCanceled');
-    return call(kept);
+): Promise<Response> {
+  const bytesCopy = Buffer.from(bytes);
+  let isCanceled = false;
+  caller.onCancel = () => (isCanceled = true);
+  return tokenArrival.then(() => {
+    if (isCanceled) throw refusal('requestCanceled');
+    return call(bytesCopy);
   });
 }
 
 /** Requests that arrive in the meantime are queued until the stream is open. */
 export function openLater(
-  arrival: Promise<void>,
+  tokenArrival: Promise<void>,
   open: () => OpenStream<object>,
   client: Client<object>,
 ): OpenStream<object> {
   let stream: OpenStream<object> | undefined;
-  const waiting: ((stream: OpenStream<object>) => void)[] = [];
+  const queued: ((stream: OpenStream<object>) => void)[] = [];
   let isClosed = false;
-  const pass = (run: (stream: OpenStream<object>) => void): void => {
-    if (stream === undefined) waiting.push(run);
+  const runOrQueue = (run: (stream: OpenStream<object>) => void): void => {
+    if (stream === undefined) queued.push(run);
     else run(stream);
   };
-  arrival
+  tokenArrival
     .then(() => {
       if (isClosed) return;
       stream = open();
-      for (const run of waiting) run(stream);
+      for (const run of queued) run(stream);
     })
     .catch((error: unknown) => {
       client.fail(error);
       stream?.closed?.();
     });
   return {
-    take: (request) => pass((one) => one.take(request)),
+    take: (request) => runOrQueue((opened) => opened.take(request)),
     goOn: () => stream?.goOn?.(),
-    halfClosed: () => pass((one) => one.halfClosed?.()),
+    halfClosed: () => runOrQueue((opened) => opened.halfClosed?.()),
     closed() {
       isClosed = true;
       stream?.closed?.();

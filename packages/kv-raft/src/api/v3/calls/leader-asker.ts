@@ -9,7 +9,7 @@ import { requestMsMax } from '../../../member/limits.js';
 import { refusal } from './refusals.js';
 
 /** The delay before a retry, and the interval between checks on a leader that has not responded yet. */
-const pauseMs = 50;
+const retryIntervalMs = 50;
 
 /** Failures which mean that the leader is unreachable or has stepped down. */
 export const ofLeader: readonly RequestFailure[] = [
@@ -25,69 +25,69 @@ export class LeaderAsker {
   readonly #backend: Backend;
   readonly #clock: Clock;
   readonly #electionMs: number;
-  readonly #end = new AbortController();
+  readonly #shutdown = new AbortController();
   /** The leader that a request last observed, and when it was first observed. */
-  #known: { readonly leader: string | undefined; readonly since: number };
+  #observedLeader: { readonly leader: string | undefined; readonly since: number };
 
   constructor(backend: Backend, clock: Clock, electionMs: number) {
     this.#backend = backend;
     this.#clock = clock;
     this.#electionMs = electionMs;
-    this.#known = { leader: undefined, since: clock.now() };
-    setMaxListeners(0, this.#end.signal);
+    this.#observedLeader = { leader: undefined, since: clock.now() };
+    setMaxListeners(0, this.#shutdown.signal);
   }
 
   /** Calls `send` until it succeeds or times out. `send` returns undefined if it failed because of the leader. */
-  async ask<Answer>(send: () => Promise<Answer | undefined>): Promise<Answer> {
+  async ask<Response>(send: () => Promise<Response | undefined>): Promise<Response> {
     const deadline = this.#clock.now() + requestMsMax(this.#electionMs);
     while (this.#clock.now() < deadline) {
-      const leader = await this.#leader(deadline);
-      const answer = await this.#askOne(leader, send, deadline);
-      if (answer !== undefined) return answer;
-      await this.#sleep(pauseMs);
+      const leader = await this.#waitForLeader(deadline);
+      const response = await this.#tryLeader(leader, send, deadline);
+      if (response !== undefined) return response;
+      await this.#sleep(retryIntervalMs);
     }
     throw refusal('timedOut');
   }
 
   close(): void {
-    this.#end.abort();
+    this.#shutdown.abort();
   }
 
   /** While there is no leader, checks once per election timeout. */
-  async #leader(deadline: number): Promise<string> {
+  async #waitForLeader(deadline: number): Promise<string> {
     for (;;) {
       const { leaderId } = this.#backend.raft;
       if (leaderId !== undefined) return leaderId;
-      const leftMs = deadline - this.#clock.now();
-      await this.#sleep(Math.min(this.#electionMs, leftMs));
-      if (leftMs <= this.#electionMs) throw refusal('noLeader');
+      const remainingMs = deadline - this.#clock.now();
+      await this.#sleep(Math.min(this.#electionMs, remainingMs));
+      if (remainingMs <= this.#electionMs) throw refusal('noLeader');
     }
   }
 
   /** Resolves to undefined if the request should be retried or the deadline has passed. */
-  #askOne<Answer>(
+  #tryLeader<Response>(
     leader: string,
-    send: () => Promise<Answer | undefined>,
+    send: () => Promise<Response | undefined>,
     deadline: number,
-  ): Promise<Answer | undefined> {
+  ): Promise<Response | undefined> {
     if (this.#isLost(leader)) return Promise.resolve(undefined);
     const link = this.#backend.linkTo(leader);
     return new Promise((resolve) => {
-      const looking = this.#clock.every(pauseMs, () => look(), { background: true });
-      const settle = (answer?: Promise<Answer | undefined>): void => {
-        looking.cancel();
-        resolve(answer);
+      const timer = this.#clock.every(retryIntervalMs, () => check(), { background: true });
+      const settle = (response?: Promise<Response | undefined>): void => {
+        timer.cancel();
+        resolve(response);
       };
-      const look = (): void => {
-        const now = this.#backend.linkTo(leader);
+      const check = (): void => {
+        const currentLink = this.#backend.linkTo(leader);
         // A request in flight is lost with its connection.
-        const isBack = typeof now === 'number' && now !== link;
-        if (isBack || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
+        const hasReconnected = typeof currentLink === 'number' && currentLink !== link;
+        if (hasReconnected || this.#isLost(leader) || this.#clock.now() >= deadline) settle();
       };
-      const answer = send();
-      answer.then(
-        (it) => it !== undefined && settle(answer),
-        () => settle(answer),
+      const response = send();
+      response.then(
+        (value) => value !== undefined && settle(response),
+        () => settle(response),
       );
     });
   }
@@ -100,16 +100,17 @@ export class LeaderAsker {
     const backend = this.#backend;
     const { leaderId } = backend.raft;
     const now = this.#clock.now();
-    if (leaderId !== this.#known.leader) this.#known = { leader: leaderId, since: now };
+    if (leaderId !== this.#observedLeader.leader)
+      this.#observedLeader = { leader: leaderId, since: now };
     if (leader === backend.memberId) return leaderId !== leader;
     const link = backend.linkTo(leader);
     if (typeof link !== 'number') return link === 'ended';
     // The connection to a paused member still appears to be up for one election timeout.
-    return leaderId !== leader && now - this.#known.since > this.#electionMs;
+    return leaderId !== leader && now - this.#observedLeader.since > this.#electionMs;
   }
 
   async #sleep(ms: number): Promise<void> {
-    await this.#clock.sleep(ms, { signal: this.#end.signal }).catch(() => {
+    await this.#clock.sleep(ms, { signal: this.#shutdown.signal }).catch(() => {
       throw refusal('serverStopped');
     });
   }

@@ -16,11 +16,11 @@ export class LeaderDemand {
   readonly #timer: { cancel(): void };
   /** For each open stream, a function that terminates it. */
   readonly #streams = new Set<() => void>();
-  #leaderless = 0;
+  #leaderlessChecks = 0;
 
   constructor(backend: Backend, clock: Clock, electionMs: number) {
     this.#backend = backend;
-    this.#timer = clock.every(electionMs, () => this.#look(), { background: true });
+    this.#timer = clock.every(electionMs, () => this.#check(), { background: true });
   }
 
   /** Opens a stream that is terminated if the member stays leaderless. */
@@ -28,19 +28,19 @@ export class LeaderDemand {
     open: (client: Client<object>) => OpenStream<object>,
     client: Client<object>,
   ): OpenStream<object> {
-    const leave = (): boolean => this.#streams.delete(end);
-    const stream = open(leaving(client, leave));
-    const end = (): void => {
+    const unregister = (): boolean => this.#streams.delete(terminate);
+    const stream = open(withUnregister(client, unregister));
+    const terminate = (): void => {
       client.fail(refusal('noLeader'));
       stream.closed?.();
     };
-    this.#streams.add(end);
+    this.#streams.add(terminate);
     return {
       take: (request) => stream.take(request),
       goOn: () => stream.goOn?.(),
       halfClosed: () => stream.halfClosed?.(),
       closed() {
-        leave();
+        unregister();
         stream.closed?.();
       },
     };
@@ -50,24 +50,25 @@ export class LeaderDemand {
     this.#timer.cancel();
   }
 
-  #look(): void {
-    this.#leaderless = this.#backend.raft.leaderId === undefined ? this.#leaderless + 1 : 0;
-    if (this.#leaderless < leaderlessMax) return;
-    for (const end of this.#streams) end();
+  #check(): void {
+    this.#leaderlessChecks =
+      this.#backend.raft.leaderId === undefined ? this.#leaderlessChecks + 1 : 0;
+    if (this.#leaderlessChecks < leaderlessMax) return;
+    for (const terminate of this.#streams) terminate();
     this.#streams.clear();
   }
 }
 
 /** Wraps `client` so that `unregister` is called when the server ends the stream. */
-function leaving(client: Client<object>, leave: () => void): Client<object> {
+function withUnregister(client: Client<object>, unregister: () => void): Client<object> {
   return {
     send: (response) => client.send(response),
     end() {
-      leave();
+      unregister();
       client.end();
     },
     fail(error) {
-      leave();
+      unregister();
       client.fail(error);
     },
   };

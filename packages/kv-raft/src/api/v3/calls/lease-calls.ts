@@ -34,9 +34,9 @@ export function leaseCalls(
       demandSpace(member, leaseBytes);
       refuse(checkLeaseGrant(request));
       callers.demandUser(caller);
-      const id = request.id === 0n ? newId(prng) : request.id;
-      const granted: LeaseGrantRequest = { id, ttl: Math.max(request.ttl, ttlMin) };
-      const bytes = leaseGrantRequest.encode(granted);
+      const id = request.id === 0n ? randomLeaseId(prng) : request.id;
+      const grantRequest: LeaseGrantRequest = { id, ttl: Math.max(request.ttl, ttlMin) };
+      const bytes = leaseGrantRequest.encode(grantRequest);
       return member.write<LeaseGrantResponse>(commandType.leaseGrant, bytes, caller);
     },
     leaseRevoke(_request, bytes, caller) {
@@ -52,13 +52,13 @@ export function leaseCalls(
       const lease = store.lease(id);
       if (lease === undefined) return { header, id, ttl: -1 };
       const ttl = Math.floor(leaseTimes.left(id) / 1000);
-      const attached = keys ? [...lease.keys] : [];
-      return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: attached };
+      const attachedKeys = keys ? [...lease.keys] : [];
+      return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: attachedKeys };
     },
     leaseLeases(_request, _bytes, caller) {
       callers.demandUser(caller);
-      const asker = callers.askerOf(caller);
-      for (const { id } of store.leases()) refuse(access.refusalOfLease(asker, 'read', id));
+      const requester = callers.askerOf(caller);
+      for (const { id } of store.leases()) refuse(access.refusalOfLease(requester, 'read', id));
       const leases = store.leases().map(({ id }) => ({ id, left: leaseTimes.left(id) }));
       leases.sort((a, b) => a.left - b.left);
       return { header: member.header(store.revision), leases };
@@ -69,30 +69,30 @@ export function leaseCalls(
 /** Sends one response per request, in order. */
 export function keepAliveCall(
   member: V3Member,
-  keeper: LeaseKeeper,
+  leaseManager: LeaseKeeper,
 ): StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   const { access, store } = member.machine;
   const { callers } = member;
   return (client: Client<LeaseKeepAliveResponse>, caller) => {
-    const askerNow = callers.askersOf(caller);
-    const leave = keeper.join(client);
-    let waiting = 0;
-    let isOver = false;
+    const authenticate = callers.askersOf(caller);
+    const unregister = leaseManager.join(client);
+    let pendingCount = 0;
+    let isHalfClosed = false;
     const endIfDone = (): void => {
-      if (!isOver || waiting > 0) return;
-      leave();
+      if (!isHalfClosed || pendingCount > 0) return;
+      unregister();
       client.end();
     };
     return {
       take({ id }) {
-        refuse(access.refusalOfLease(askerNow(), 'write', id));
-        waiting += 1;
+        refuse(access.refusalOfLease(authenticate(), 'write', id));
+        pendingCount += 1;
         // As in etcd, take the header before renewing. At a later revision, a revocation may have
         // deleted the lease's keys.
         const header = member.header(store.revision);
-        keeper.renew(id).then(
+        leaseManager.renew(id).then(
           (ttl) => {
-            waiting -= 1;
+            pendingCount -= 1;
             client.send({ header, id, ttl });
             endIfDone();
           },
@@ -100,15 +100,15 @@ export function keepAliveCall(
         );
       },
       halfClosed() {
-        isOver = true;
+        isHalfClosed = true;
         endIfDone();
       },
-      closed: leave,
+      closed: unregister,
     };
   };
 }
 
 /** IDs are positive, as in etcd. */
-function newId(prng: Prng): bigint {
+function randomLeaseId(prng: Prng): bigint {
   return (BigInt(prng.below(2 ** 31)) << 32n) | BigInt(prng.below(2 ** 32 - 1) + 1);
 }

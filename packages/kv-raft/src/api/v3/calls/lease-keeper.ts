@@ -11,9 +11,9 @@ import type { V3Member } from './v3-member.js';
 import { Waiters } from './waiters.js';
 
 /** etcd checks for expired leases at the same interval. */
-const lookMs = 500;
+const expiryCheckIntervalMs = 500;
 /** The maximum number of leases that one log entry expires. */
-const endedMax = 500;
+const expiredPerEntryMax = 500;
 
 type Renewal = {
   readonly id: bigint;
@@ -21,7 +21,7 @@ type Renewal = {
   readonly reject: (error: unknown) => void;
 };
 
-type Failed = { readonly failure: RequestFailure; readonly message?: string | undefined };
+type FailedOutcome = { readonly failure: RequestFailure; readonly message?: string | undefined };
 
 export class LeaseKeeper {
   readonly #member: V3Member;
@@ -29,12 +29,12 @@ export class LeaseKeeper {
   readonly #electionMs: number;
   readonly #timer: { cancel(): void };
   /** Undefined if the failover mode is 'quick'. */
-  readonly #asker: LeaderAsker | undefined;
+  readonly #leaderRequester: LeaderAsker | undefined;
   /** The open keep-alive streams. */
   readonly #clients = new Waiters();
   #renewals: Renewal[] = [];
   #isRenewing = false;
-  #isEnding = false;
+  #isExpiring = false;
   /** The term of the last leader that this member observed. */
   #term = 0;
 
@@ -43,9 +43,11 @@ export class LeaseKeeper {
     this.#clock = clock;
     this.#electionMs = electionMs;
     const { backend } = member;
-    this.#asker =
+    this.#leaderRequester =
       backend.failover === 'etcd' ? new LeaderAsker(backend, clock, electionMs) : undefined;
-    this.#timer = clock.every(lookMs, () => this.#look(), { background: true });
+    this.#timer = clock.every(expiryCheckIntervalMs, () => this.#checkExpiry(), {
+      background: true,
+    });
   }
 
   /** Resets a lease to its full TTL. Resolves to the TTL in seconds, or 0 if the lease does not exist. */
@@ -59,11 +61,11 @@ export class LeaseKeeper {
   /** Resolves once this member's lease state is as recent as the leader's. */
   async catchUp(): Promise<void> {
     const { backend } = this.#member;
-    if (this.#asker === undefined) return this.#member.catchUp();
-    await this.#asker.ask(async () => {
+    if (this.#leaderRequester === undefined) return this.#member.catchUp();
+    await this.#leaderRequester.ask(async () => {
       const outcome = await backend.readBarrierV3();
       if (outcome.ok) return true;
-      refuseOthers(outcome);
+      throwUnlessLeaderFailure(outcome);
       return undefined;
     });
   }
@@ -75,8 +77,8 @@ export class LeaseKeeper {
 
   close(): void {
     this.#timer.cancel();
-    this.#asker?.close();
-    if (this.#asker === undefined) this.#clients.end(refusal('serverStopped'));
+    this.#leaderRequester?.close();
+    if (this.#leaderRequester === undefined) this.#clients.end(refusal('serverStopped'));
   }
 
   /**
@@ -88,32 +90,32 @@ export class LeaseKeeper {
     // Yield, so that renewals from the same input join the batch.
     await Promise.resolve();
     while (this.#renewals.length > 0) {
-      const asked = this.#renewals;
+      const batch = this.#renewals;
       this.#renewals = [];
-      const sent = this.#send(asked);
-      if (this.#asker === undefined) await sent;
+      const sending = this.#send(batch);
+      if (this.#leaderRequester === undefined) await sending;
     }
     this.#isRenewing = false;
   }
 
-  async #send(asked: readonly Renewal[]): Promise<void> {
-    const ids = asked.map(({ id }) => id);
+  async #send(batch: readonly Renewal[]): Promise<void> {
+    const ids = batch.map(({ id }) => id);
     try {
       const ttls = await this.#renewAtLeader(encodeNumbers(ids));
-      asked.forEach(({ resolve }, i) => resolve(ttls[i] ?? 0));
+      batch.forEach(({ resolve }, i) => resolve(ttls[i] ?? 0));
     } catch (error) {
-      for (const { reject } of asked) reject(error);
+      for (const { reject } of batch) reject(error);
     }
   }
 
   #renewAtLeader(ids: Buffer): Promise<readonly number[]> {
     const { backend } = this.#member;
     const type = commandType.leaseRenew;
-    if (this.#asker === undefined) return this.#member.propose(type, ids);
-    return this.#asker.ask(async () => {
+    if (this.#leaderRequester === undefined) return this.#member.propose(type, ids);
+    return this.#leaderRequester.ask(async () => {
       const outcome = await backend.writeV3({ type, bytes: ids });
       if (!outcome.ok) {
-        refuseOthers(outcome);
+        throwUnlessLeaderFailure(outcome);
         return undefined;
       }
       const result = outcome.answer as Result<readonly number[], Cause>;
@@ -122,26 +124,26 @@ export class LeaseKeeper {
     });
   }
 
-  #look(): void {
+  #checkExpiry(): void {
     const { backend, machine } = this.#member;
     const { role, term, leaderId } = backend.raft;
     if (leaderId !== undefined && term !== this.#term) {
       this.#term = term;
       // An expiry that this member proposed in an earlier term may be lost, and would take long to
       // time out.
-      this.#isEnding = false;
-      this.#giveTime(role === 'leader');
+      this.#isExpiring = false;
+      this.#extendLeases(role === 'leader');
     }
     if (role !== 'leader') return;
-    const ids = machine.leaseTimes.over().slice(0, endedMax);
-    if (ids.length === 0 || this.#isEnding) return;
-    this.#isEnding = true;
-    const over = encodeNumbers([BigInt(term), BigInt(machine.seen), ...ids]);
+    const ids = machine.leaseTimes.over().slice(0, expiredPerEntryMax);
+    if (ids.length === 0 || this.#isExpiring) return;
+    this.#isExpiring = true;
+    const expireCommand = encodeNumbers([BigInt(term), BigInt(machine.seen), ...ids]);
     const done = (): void => {
-      this.#isEnding = false;
+      this.#isExpiring = false;
     };
     // If the proposal fails, the next check finds the same leases again.
-    this.#member.propose(commandType.leaseExpire, over).then(done, done);
+    this.#member.propose(commandType.leaseExpire, expireCommand).then(done, done);
   }
 
   /**
@@ -149,18 +151,18 @@ export class LeaseKeeper {
    * expires them. With etcd's failover, all members do this, because all of them report remaining
    * TTLs.
    */
-  #giveTime(isLeader: boolean): void {
+  #extendLeases(isLeader: boolean): void {
     const { backend, machine } = this.#member;
     // As in etcd, where followers do not see renewals (3.5, `Promote` in lease/lessor.go).
     if (backend.failover === 'etcd') {
       const now = this.#clock.wallTime();
-      const agoMs = Math.max(0, now - (backend.selfStats().leaderSince ?? now));
-      machine.leaseTimes.promoted(machine.store.leases(), agoMs, this.#electionMs);
+      const leaderAgeMs = Math.max(0, now - (backend.selfStats().leaderSince ?? now));
+      machine.leaseTimes.promoted(machine.store.leases(), leaderAgeMs, this.#electionMs);
     } else if (isLeader) machine.leaseTimes.spare(3 * this.#electionMs);
   }
 }
 
 /** Throws unless the failure is caused by the leader, and so is worth a retry. */
-function refuseOthers({ failure, message }: Failed): void {
+function throwUnlessLeaderFailure({ failure, message }: FailedOutcome): void {
   if (!ofLeader.includes(failure)) throw raftRefusal(failure, message);
 }

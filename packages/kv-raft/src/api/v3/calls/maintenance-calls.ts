@@ -31,7 +31,7 @@ export function maintenanceCalls(member: V3Member) {
         raftAppliedIndex: appliedIndex,
         errors: [
           ...(leaderId === undefined ? ['etcdserver: no leader'] : []),
-          ...alarms.all.map(textOf),
+          ...alarms.all.map(formatAlarm),
         ],
         isLearner: backend.isLearner,
         storageVersion,
@@ -41,28 +41,28 @@ export function maintenanceCalls(member: V3Member) {
       };
     },
     async alarm(request, bytes, caller) {
-      const header = () => member.header(store.revision);
+      const currentHeader = () => member.header(store.revision);
       if (request.action === alarmAction.get) {
         callers.demandUser(caller);
-        return { header: header(), alarms: alarms.list(request.alarm) };
+        return { header: currentHeader(), alarms: alarms.list(request.alarm) };
       }
       const changed = await member.manage<readonly AlarmMember[]>(commandType.alarm, bytes, caller);
-      return { header: header(), alarms: changed };
+      return { header: currentHeader(), alarms: changed };
     },
     async hashKv({ revision }, _bytes, caller) {
       callers.demandRoot(caller);
-      const beganAt = times.now();
-      const found = await scheduler.run(store.hashInParts(revision), caller);
-      if (found.ok) times.hashesOfRevisions.add(times.now() - beganAt);
-      return member.answer(found);
+      const startedAt = times.now();
+      const result = await scheduler.run(store.hashInParts(revision), caller);
+      if (result.ok) times.hashesOfRevisions.add(times.now() - startedAt);
+      return member.answer(result);
     },
     /** Hashes the store up to the current revision. */
     async hash(_request, _bytes, caller) {
       callers.demandRoot(caller);
-      const beganAt = times.now();
-      const found = await scheduler.run(store.hashInParts(0), caller);
-      times.hashes.add(times.now() - beganAt);
-      const { header, hash } = member.answer(found);
+      const startedAt = times.now();
+      const result = await scheduler.run(store.hashInParts(0), caller);
+      times.hashes.add(times.now() - startedAt);
+      const { header, hash } = member.answer(result);
       return { header, hash };
     },
     /** No older version can read the data, so every downgrade is rejected. */
@@ -90,18 +90,18 @@ export function maintenanceCalls(member: V3Member) {
     },
     async defragment(_request, _bytes, caller) {
       callers.demandRoot(caller);
-      const beganAt = times.now();
+      const startedAt = times.now();
       times.defragmenting += 1;
       await machine.freed();
       machine.defragment();
       times.defragmenting -= 1;
-      times.defragmentations.add(times.now() - beganAt);
+      times.defragmentations.add(times.now() - startedAt);
       return {};
     },
   } satisfies UnaryCalls;
 }
 
 /** Uses etcd's format, including the trailing space. */
-function textOf({ memberId, alarm }: AlarmMember): string {
+function formatAlarm({ memberId, alarm }: AlarmMember): string {
   return `memberID:${memberId} alarm:${alarm === alarmKind.noSpace ? 'NOSPACE' : 'CORRUPT'} `;
 }

@@ -5,35 +5,35 @@ import type { RequestFailure } from '../../../member/backend.js';
 
 export type Cause = keyof typeof failures;
 
-export function refusal(cause: Cause): GrpcError {
-  const { code, message } = failures[cause];
+export function refusal(failureName: Cause): GrpcError {
+  const { code, message } = failures[failureName];
   return new GrpcError(code, message);
 }
 
 /** Throws the error that a check returned, if there is one. */
-export function refuse(cause: Cause | undefined): void {
-  if (cause !== undefined) throw refusal(cause);
+export function refuse(failureName: Cause | undefined): void {
+  if (failureName !== undefined) throw refusal(failureName);
 }
 
 /** Formats an error like grpc-go, because watch clients compare this string. */
 export function textInGo({ code, message }: GrpcError): string {
-  return `rpc error: code = ${namesInGo.get(code) ?? 'Unknown'} desc = ${message}`;
+  return `rpc error: code = ${goCodeNames.get(code) ?? 'Unknown'} desc = ${message}`;
 }
 
 /** Only the codes with which a watch can be rejected. */
-const namesInGo: ReadonlyMap<number, string> = new Map([
+const goCodeNames: ReadonlyMap<number, string> = new Map([
   [grpcStatus.invalidArgument, 'InvalidArgument'],
   [grpcStatus.permissionDenied, 'PermissionDenied'],
   [grpcStatus.unauthenticated, 'Unauthenticated'],
 ]);
 
 /** Converts a Raft request failure to the error that the client sees. */
-export function raftRefusal(failure: RequestFailure, why?: string): GrpcError {
-  const error = refusal(raftCauses[failure]);
-  return why === undefined ? error : new GrpcError(error.code, `${error.message}: ${why}`);
+export function raftRefusal(failure: RequestFailure, detail?: string): GrpcError {
+  const error = refusal(failureNamesByRaftCode[failure]);
+  return detail === undefined ? error : new GrpcError(error.code, `${error.message}: ${detail}`);
 }
 
-const raftCauses: Readonly<Record<RequestFailure, Cause>> = {
+const failureNamesByRaftCode: Readonly<Record<RequestFailure, Cause>> = {
   E_RAFT_TIMEOUT: 'timedOut',
   E_RAFT_TIMEOUT_LEADER_FAILED: 'timedOutLeaderFailed',
   E_RAFT_TIMEOUT_CONNECTION_LOST: 'timedOutConnectionLost',

@@ -9,9 +9,9 @@ export class SnapshotStream implements OpenStream<object> {
   readonly #member: V3Member;
   readonly #client: Client<SnapshotResponse>;
   #chunks: Iterator<Buffer> | undefined;
-  #left = 0;
-  #beganAt = 0;
-  #isOver = false;
+  #remainingBytes = 0;
+  #startedAt = 0;
+  #isDone = false;
 
   constructor(member: V3Member, client: Client<SnapshotResponse>) {
     this.#member = member;
@@ -20,37 +20,40 @@ export class SnapshotStream implements OpenStream<object> {
 
   take(): void {
     if (this.#chunks !== undefined) return;
-    this.#begin().catch((error: unknown) => this.#client.fail(error));
+    this.#start().catch((error: unknown) => this.#client.fail(error));
   }
 
   /** Sends chunks until the client applies backpressure. */
   goOn(): void {
-    while (!this.#isOver && this.#chunks !== undefined) {
+    while (!this.#isDone && this.#chunks !== undefined) {
       const next = this.#chunks.next();
       if (next.done === true) {
-        this.#isOver = true;
+        this.#isDone = true;
         this.#client.end();
         const { times } = this.#member;
-        times.snapshots.add(times.now() - this.#beganAt);
+        times.snapshots.add(times.now() - this.#startedAt);
         return;
       }
-      this.#left = Math.max(0, this.#left - next.value.length);
+      this.#remainingBytes = Math.max(0, this.#remainingBytes - next.value.length);
       const blob = next.value.toString('latin1');
-      if (!this.#client.send({ remainingBytes: this.#left, blob, version: storageVersion })) return;
+      if (
+        !this.#client.send({ remainingBytes: this.#remainingBytes, blob, version: storageVersion })
+      )
+        return;
     }
   }
 
   closed(): void {
-    this.#isOver = true;
+    this.#isDone = true;
   }
 
-  async #begin(): Promise<void> {
+  async #start(): Promise<void> {
     const { machine, backend, times } = this.#member;
-    this.#beganAt = times.now();
+    this.#startedAt = times.now();
     const { appliedIndex, term: appliedTerm } = backend.raft;
     const pause = (): Promise<void> => this.#member.pause();
     const file = await databaseOf(machine, { appliedIndex, appliedTerm }, pause);
-    this.#left = file.databaseBytes;
+    this.#remainingBytes = file.databaseBytes;
     this.#chunks = file.chunks();
     this.goOn();
   }

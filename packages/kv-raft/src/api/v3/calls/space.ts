@@ -8,7 +8,7 @@ import { refusal } from './refusals.js';
 import type { V3Member } from './v3-member.js';
 
 /** etcd's estimates for the overhead of a key and the size of a lease. */
-const keyBytes = 256;
+const keyOverheadBytes = 256;
 export const leaseBytes = 64;
 
 /** Rejects all changes while the CORRUPT alarm, which means that the members' data differs, is active. */
@@ -30,15 +30,15 @@ export function demandSpace(member: V3Member, bytes: number): void {
 }
 
 export function bytesOfPut({ key, value }: PutRequest): number {
-  return keyBytes + key.length + value.length;
+  return keyOverheadBytes + key.length + value.length;
 }
 
 /** The size of the larger branch. */
 export function bytesOfTxn({ success, failure }: TxnRequest): number {
-  return Math.max(bytesOfBranch(success), bytesOfBranch(failure));
+  return Math.max(estimateBranchBytes(success), estimateBranchBytes(failure));
 }
 
-function bytesOfBranch(operations: readonly RequestOp[]): number {
+function estimateBranchBytes(operations: readonly RequestOp[]): number {
   let bytes = 0;
   for (const { requestPut, requestTxn } of operations) {
     if (requestPut !== undefined) bytes += bytesOfPut(requestPut);

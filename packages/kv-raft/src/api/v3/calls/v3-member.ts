@@ -18,14 +18,14 @@ import type { V3Machine } from '../machine/v3-machine.js';
 
 /** The size of an empty etcd database. Clients expect a nonzero size. */
 const emptyDatabaseBytes = 20_480;
-const retryMs = 50;
+const retryIntervalMs = 50;
 /**
  * How long to retry while members are not known to support v3. It is about as long as a request
  * waits for a leader.
  */
-const patienceMs = 5_000;
+const capabilityTimeoutMs = 5_000;
 
-type Answered = { readonly header: { readonly revision: number } | undefined };
+type StoreResponse = { readonly header: { readonly revision: number } | undefined };
 type WithHeader<Response> = Omit<Response, 'header'> & { readonly header: ResponseHeader };
 /** A response, which is wrapped in a promise only if it is not available at once. */
 export type Answer<Response> = WithHeader<Response> | Promise<WithHeader<Response>>;
@@ -76,7 +76,7 @@ export class V3Member {
   }
 
   /** Proposes a client's command, and resolves to its response once this member has applied it. */
-  async write<Response extends Answered>(
+  async write<Response extends StoreResponse>(
     type: number,
     bytes: Uint8Array,
     caller: Caller,
@@ -84,8 +84,8 @@ export class V3Member {
     if (bytes.length > this.limits.requestBytes) throw refusal('requestTooLarge');
     const command = { type, bytes };
     const { enabled } = this.machine.auth;
-    const sent = enabled ? asked(this.callers.askerOf(caller), command) : command;
-    return this.answer((await this.#replicate(sent)) as Result<Response, Cause>);
+    const proposal = enabled ? asked(this.callers.askerOf(caller), command) : command;
+    return this.answer((await this.#replicate(proposal)) as Result<Response, Cause>);
   }
 
   /**
@@ -112,7 +112,7 @@ export class V3Member {
   }
 
   /** Adds this member's header to a store result, or throws its error. */
-  answer<Response extends Answered>(result: Result<Response, Cause>): WithHeader<Response> {
+  answer<Response extends StoreResponse>(result: Result<Response, Cause>): WithHeader<Response> {
     if (!result.ok) throw refusal(result.error);
     const { response } = result;
     return { ...response, header: this.header(response.header?.revision ?? 0) };
@@ -130,19 +130,23 @@ export class V3Member {
 
   async #replicate({ type, bytes }: V3Command): Promise<unknown> {
     // Copy the bytes, because a retry happens after the caller has reused its buffer.
-    const kept = Buffer.from(bytes);
-    let outcome = await this.backend.writeV3({ type, bytes: kept });
+    const bytesCopy = Buffer.from(bytes);
+    let outcome = await this.backend.writeV3({ type, bytes: bytesCopy });
     // While a cluster is starting, members have not all published their capabilities yet.
-    for (let waited = 0; isTooEarly(outcome) && waited < patienceMs; waited += retryMs) {
-      await this.#clock.sleep(retryMs);
-      outcome = await this.backend.writeV3({ type, bytes: kept });
+    for (
+      let waitedMs = 0;
+      isNotCapable(outcome) && waitedMs < capabilityTimeoutMs;
+      waitedMs += retryIntervalMs
+    ) {
+      await this.#clock.sleep(retryIntervalMs);
+      outcome = await this.backend.writeV3({ type, bytes: bytesCopy });
     }
     if (!outcome.ok) throw raftRefusal(outcome.failure, outcome.message);
     return outcome.answer;
   }
 }
 
-function isTooEarly(outcome: ProposalOutcome): boolean {
+function isNotCapable(outcome: ProposalOutcome): boolean {
   return !outcome.ok && outcome.failure === 'E_V3_MEMBERS';
 }
 

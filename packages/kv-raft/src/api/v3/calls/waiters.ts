@@ -4,28 +4,28 @@ import type { GrpcError } from '@corral/grpc';
 type Waiter = { fail(error: GrpcError): void };
 
 export class Waiters {
-  readonly #all = new Set<Waiter>();
-  #end: GrpcError | undefined;
+  readonly #waiters = new Set<Waiter>();
+  #finalError: GrpcError | undefined;
 
   /** Returns a function that unregisters the waiter. */
   join(waiter: Waiter): () => void {
-    this.#all.add(waiter);
+    this.#waiters.add(waiter);
     // Clients reopen a lost stream at once, even while this member is stopping.
-    if (this.#end !== undefined) queueMicrotask(() => this.#fail(waiter));
-    return () => this.#all.delete(waiter);
+    if (this.#finalError !== undefined) queueMicrotask(() => this.#fail(waiter));
+    return () => this.#waiters.delete(waiter);
   }
 
   /** Fails the current waiters only. Use `end` to fail future ones as well. */
   fail(error: GrpcError): void {
-    for (const waiter of this.#all) waiter.fail(error);
+    for (const waiter of this.#waiters) waiter.fail(error);
   }
 
   end(error: GrpcError): void {
-    this.#end = error;
+    this.#finalError = error;
     this.fail(error);
   }
 
   #fail(waiter: Waiter): void {
-    if (this.#end !== undefined && this.#all.has(waiter)) waiter.fail(this.#end);
+    if (this.#finalError !== undefined && this.#waiters.has(waiter)) waiter.fail(this.#finalError);
   }
 }

@@ -11,9 +11,9 @@ import { whenDone } from '../machine/scheduler.js';
 import type { V3Member } from './v3-member.js';
 
 /** The approximate size of history in one response, which takes 1 to 2 ms to read. */
-const partBytes = 256 * 1024;
+const catchUpBytes = 256 * 1024;
 /** The watch ID of responses that do not belong to a particular watch. */
-const noWatch = -1;
+const noWatchId = -1;
 
 type Watch = {
   readonly id: number;
@@ -35,7 +35,7 @@ export class WatchStream implements OpenStream<WatchRequest> {
   readonly #watches = new Map<number, Watch>();
   #nextId = 0;
   /** Responses that wait for the client to accept more. */
-  #waiting: Iterator<Response>[] = [];
+  #queue: Iterator<Response>[] = [];
   #isBlocked = false;
   /** The number of events in `#queue`. */
   #pendingEvents = 0;
@@ -63,19 +63,19 @@ export class WatchStream implements OpenStream<WatchRequest> {
   take({ createRequest, cancelRequest, progressRequest }: WatchRequest): void {
     if (createRequest !== undefined) this.#create(createRequest);
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
-    else if (progressRequest !== undefined) this.#tellProgress();
+    else if (progressRequest !== undefined) this.#sendProgress();
   }
 
   goOn(): void {
     this.#isBlocked = false;
-    this.#sendWaiting();
-    for (const watch of this.#watches.values()) this.#readOn(watch);
+    this.#flushQueue();
+    for (const watch of this.#watches.values()) this.#catchUp(watch);
   }
 
   closed(): void {
     for (const { watcher } of this.#watches.values()) watcher.close();
     this.#watches.clear();
-    this.#waiting = [];
+    this.#queue = [];
     this.#pendingEvents = 0;
     this.#onClosed();
   }
@@ -88,7 +88,8 @@ export class WatchStream implements OpenStream<WatchRequest> {
   /** Sends a progress notification to each watch that requested them and has had no event since the last call. */
   tellQuiet(): void {
     for (const watch of this.#watches.values()) {
-      const isUpToDate = !watch.watcher.isBehind && !this.#isBlocked && this.#hasBegun(watch);
+      const isUpToDate =
+        !watch.watcher.isBehind && !this.#isBlocked && this.#hasReachedStart(watch);
       if (watch.isQuiet && watch.request.progressNotify && isUpToDate) {
         this.#send({ watchId: watch.id });
       }
@@ -97,26 +98,26 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   #create(request: WatchCreateRequest): void {
-    const reason = this.#reasonAgainst(request);
-    const id = reason === undefined ? this.#idFor(request.watchId) : undefined;
+    const reason = this.#validate(request);
+    const id = reason === undefined ? this.#assignId(request.watchId) : undefined;
     if (id === undefined) {
       const cancelReason = reason ?? refusal('duplicateWatchId').message;
-      this.#send({ watchId: noWatch, created: true, canceled: true, cancelReason });
+      this.#send({ watchId: noWatchId, created: true, canceled: true, cancelReason });
       return;
     }
     this.#send({ watchId: id, created: true });
     const watcher = this.#member.machine.store.watch(request, {
       onEvents: (events, revision) => this.#sendEvents(watch, events, revision),
       // This is called during a write, which must not wait for watchers to catch up.
-      onBehind: () => this.#readLater(watch),
+      onBehind: () => this.#scheduleCatchUp(watch),
     });
     const watch: Watch = { id, request, watcher, isQuiet: true, isReading: false };
     this.#watches.set(id, watch);
     if (this.#isBlocked) watcher.pause();
-    else this.#readOn(watch);
+    else this.#catchUp(watch);
   }
 
-  #reasonAgainst(request: WatchCreateRequest): string | undefined {
+  #validate(request: WatchCreateRequest): string | undefined {
     if (request.startRevision < 0) return refusal('compacted').message;
     const { callers, machine } = this.#member;
     try {
@@ -131,9 +132,9 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   /** Returns undefined if the requested ID is in use or reserved. */
-  #idFor(wanted: number): number | undefined {
-    if (wanted === 0) return this.#newId();
-    return wanted === noWatch || this.#watches.has(wanted) ? undefined : wanted;
+  #assignId(requestedId: number): number | undefined {
+    if (requestedId === 0) return this.#newId();
+    return requestedId === noWatchId || this.#watches.has(requestedId) ? undefined : requestedId;
   }
 
   /** Generated IDs are never reused. */
@@ -155,14 +156,14 @@ export class WatchStream implements OpenStream<WatchRequest> {
    * A progress response promises that all events up to its revision have been sent, so send it only
    * if that holds for every watch.
    */
-  #tellProgress(): void {
+  #sendProgress(): void {
     const { revision } = this.#member.machine.store;
     const isUpToDate = (watch: Watch): boolean =>
       !watch.watcher.isBehind &&
-      this.#hasBegun(watch) &&
+      this.#hasReachedStart(watch) &&
       watch.watcher.nextRevision === revision + 1;
     if (!this.#isBlocked && [...this.#watches.values()].every(isUpToDate)) {
-      this.#send({ watchId: noWatch });
+      this.#send({ watchId: noWatchId });
     }
   }
 
@@ -170,31 +171,31 @@ export class WatchStream implements OpenStream<WatchRequest> {
    * Until the store reaches the watch's start revision, a progress notification would move the
    * client backward: another member has already sent it everything before that revision.
    */
-  #hasBegun({ request }: Watch): boolean {
+  #hasReachedStart({ request }: Watch): boolean {
     return this.#member.machine.store.revision >= request.startRevision;
   }
 
   /** Sends a watch's missed events from the history, until it has caught up or the client applies backpressure. */
-  #readOn(watch: Watch): void {
+  #catchUp(watch: Watch): void {
     const { watcher } = watch;
     if (watch.isReading || this.#isBlocked || !watcher.isBehind) return;
     watch.isReading = true;
-    const reading = this.#member.machine.scheduler.run(watcher.readInParts(partBytes));
-    const took = whenDone(reading, (news) => {
+    const reading = this.#member.machine.scheduler.run(watcher.readInParts(catchUpBytes));
+    const finished = whenDone(reading, (result) => {
       watch.isReading = false;
-      this.#take(watch, news);
+      this.#handleReading(watch, result);
       // The stream may have become blocked while the read was yielding.
       if (this.#isBlocked) watcher.pause();
-      else if (watcher.isBehind) this.#readLater(watch);
+      else if (watcher.isBehind) this.#scheduleCatchUp(watch);
     });
-    if (took instanceof Promise) took.catch((error: unknown) => this.fail(error));
+    if (finished instanceof Promise) finished.catch((error: unknown) => this.fail(error));
   }
 
-  #readLater(watch: Watch): void {
-    void this.#member.machine.scheduler.next().then(() => this.#readOn(watch));
+  #scheduleCatchUp(watch: Watch): void {
+    void this.#member.machine.scheduler.next().then(() => this.#catchUp(watch));
   }
 
-  #take(watch: Watch, reading: WatchReading): void {
+  #handleReading(watch: Watch, reading: WatchReading): void {
     // The watch may have been canceled while the read was yielding.
     if (this.#watches.get(watch.id) !== watch) return;
     if (reading.kind === 'compacted') {
@@ -212,8 +213,8 @@ export class WatchStream implements OpenStream<WatchRequest> {
     this.#pendingEvents += events.length;
     const response = { header: this.#member.header(revision), watchId: watch.id };
     if (watch.request.fragment) {
-      this.#waiting.push(fragmentsOf(response, events));
-      this.#sendWaiting();
+      this.#queue.push(splitIntoFragments(response, events));
+      this.#flushQueue();
     } else this.#deliver({ ...response, fragment: false, events });
   }
 
@@ -225,20 +226,20 @@ export class WatchStream implements OpenStream<WatchRequest> {
   }
 
   #deliver(response: Response): void {
-    if (this.#waiting.length > 0) this.#waiting.push([response].values());
-    else this.#put(response);
+    if (this.#queue.length > 0) this.#queue.push([response].values());
+    else this.#write(response);
   }
 
   /** Fragments are created lazily, as the client accepts them. */
-  #sendWaiting(): void {
-    while (!this.#isBlocked && this.#waiting.length > 0) {
-      const next = this.#waiting[0]?.next();
-      if (next === undefined || next.done === true) this.#waiting.shift();
-      else this.#put(next.value);
+  #flushQueue(): void {
+    while (!this.#isBlocked && this.#queue.length > 0) {
+      const next = this.#queue[0]?.next();
+      if (next === undefined || next.done === true) this.#queue.shift();
+      else this.#write(next.value);
     }
   }
 
-  #put(response: Response): void {
+  #write(response: Response): void {
     const { length = 0 } = response.events ?? {};
     this.#pendingEvents -= length;
     this.#member.counts.events += length;
@@ -251,24 +252,24 @@ export class WatchStream implements OpenStream<WatchRequest> {
 /** As in etcd, the maximum request size plus 512 KiB. Some clients reject larger messages. */
 const fragmentBytesMax = 2 * 1024 * 1024;
 /** An upper bound for the numeric fields and tags of an event. */
-const eventBytes = 100;
+const eventOverheadBytes = 100;
 
 /** Splits events into responses below `fragmentBytesMax`. A single larger event is sent on its own. */
-function* fragmentsOf(response: Response, events: readonly Event[]): Generator<Response> {
-  let begin = 0;
-  while (begin < events.length) {
-    let end = begin;
+function* splitIntoFragments(response: Response, events: readonly Event[]): Generator<Response> {
+  let start = 0;
+  while (start < events.length) {
+    let end = start;
     let bytes = 0;
     for (; end < events.length; end += 1) {
-      bytes += bytesOf(events[end] as Event);
-      if (end > begin && bytes >= fragmentBytesMax) break;
+      bytes += estimateBytes(events[end] as Event);
+      if (end > start && bytes >= fragmentBytesMax) break;
     }
-    yield { ...response, fragment: end < events.length, events: events.slice(begin, end) };
-    begin = end;
+    yield { ...response, fragment: end < events.length, events: events.slice(start, end) };
+    start = end;
   }
 }
 
-function bytesOf({ kv, prevKv }: Event): number {
-  const before = prevKv === undefined ? 0 : prevKv.key.length + prevKv.value.length;
-  return eventBytes + kv.key.length + kv.value.length + before;
+function estimateBytes({ kv, prevKv }: Event): number {
+  const prevKvBytes = prevKv === undefined ? 0 : prevKv.key.length + prevKv.value.length;
+  return eventOverheadBytes + kv.key.length + kv.value.length + prevKvBytes;
 }

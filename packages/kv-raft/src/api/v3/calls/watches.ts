@@ -31,18 +31,20 @@ export class Watches {
     this.#member = member;
     this.#leaderlessMs = leaderlessMs;
     this.#timers = [
-      clock.every(member.limits.watchProgressMs, () => this.#tellQuiet(), { background: true }),
-      clock.every(leaderlessMs / 3, () => this.#lookForLeader(), { background: true }),
+      clock.every(member.limits.watchProgressMs, () => this.#notifyIdleWatches(), {
+        background: true,
+      }),
+      clock.every(leaderlessMs / 3, () => this.#checkLeader(), { background: true }),
     ];
   }
 
   open(client: Client<WatchResponse>, caller: Caller): WatchStream {
     const stream: WatchStream = new WatchStream(this.#member, client, caller, () => {
       this.#streams.delete(stream);
-      leave();
+      unregister();
     });
     this.#streams.add(stream);
-    const leave = this.#waiters.join(stream);
+    const unregister = this.#waiters.join(stream);
     return stream;
   }
 
@@ -54,13 +56,13 @@ export class Watches {
       streams: this.#streams.size,
       watchers: watchers.length,
       slowWatchers: slow.length,
-      pendingEvents: pending.reduce((sum, one) => sum + one, 0),
+      pendingEvents: pending.reduce((sum, count) => sum + count, 0),
     };
   }
 
   /** Registers another call that waits for events. Returns a function that unregisters it. */
-  join(waiting: Parameters<Waiters['join']>[0]): () => void {
-    return this.#waiters.join(waiting);
+  join(waiter: Parameters<Waiters['join']>[0]): () => void {
+    return this.#waiters.join(waiter);
   }
 
   close(): void {
@@ -70,11 +72,11 @@ export class Watches {
     if (failover === 'quick') this.#waiters.end(refusal('serverStopped'));
   }
 
-  #tellQuiet(): void {
+  #notifyIdleWatches(): void {
     for (const stream of this.#streams) stream.tellQuiet();
   }
 
-  #lookForLeader(): void {
+  #checkLeader(): void {
     const { backend } = this.#member;
     // In etcd, watches stay silent unless they require a leader, which `LeaderMonitor` handles.
     if (backend.failover === 'etcd') return;

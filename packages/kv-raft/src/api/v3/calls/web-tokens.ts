@@ -27,41 +27,41 @@ type Signer = {
 export class WebTokens {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  readonly #head: string;
+  readonly #encodedHeader: string;
   readonly #signer: Signer;
 
   /** Reads the key files. Throws `WebTokenError` if they are unusable. */
   constructor(options: WebTokenOptions, clock: Clock) {
     this.#clock = clock;
     this.#ttlMs = options.ttlMs;
-    this.#head = encode({ alg: options.signMethod, typ: 'JWT' });
-    this.#signer = signerOf(options);
+    this.#encodedHeader = encode({ alg: options.signMethod, typ: 'JWT' });
+    this.#signer = createSigner(options);
   }
 
   /** Throws a `GrpcError` if only a public key is configured. */
   issue({ name, revision }: Asker): string {
     if (this.#signer.sign === undefined) {
-      const why = 'auth: token signing attempted with verify-only key';
-      throw new GrpcError(grpcStatus.unknown, why);
+      const reason = 'auth: token signing attempted with verify-only key';
+      throw new GrpcError(grpcStatus.unknown, reason);
     }
     const exp = Math.floor((this.#clock.wallTime() + this.#ttlMs) / 1000);
-    const text = `${this.#head}.${encode({ exp, revision, username: name })}`;
+    const text = `${this.#encodedHeader}.${encode({ exp, revision, username: name })}`;
     return `${text}.${this.#signer.sign(text).toString('base64url')}`;
   }
 
   /** Verifies a token. Returns its user and the auth revision at login, or undefined if the token is invalid. */
   read(token: string): Asker | undefined {
-    const [head = '', claims = '', signature, ...rest] = token.split('.');
+    const [header = '', claims = '', signature, ...rest] = token.split('.');
     if (signature === undefined || rest.length > 0) return undefined;
-    const { alg } = decode(head);
-    if (alg !== decode(this.#head)['alg']) return undefined;
-    if (!this.#signer.isSigned(`${head}.${claims}`, Buffer.from(signature, 'base64url'))) {
+    const { alg } = decode(header);
+    if (alg !== decode(this.#encodedHeader)['alg']) return undefined;
+    if (!this.#signer.isSigned(`${header}.${claims}`, Buffer.from(signature, 'base64url'))) {
       return undefined;
     }
     const { username, revision, exp, nbf } = decode(claims);
-    const seconds = this.#clock.wallTime() / 1000;
-    if (typeof exp === 'number' && seconds >= exp) return undefined;
-    if (typeof nbf === 'number' && seconds < nbf) return undefined;
+    const nowSeconds = this.#clock.wallTime() / 1000;
+    if (typeof exp === 'number' && nowSeconds >= exp) return undefined;
+    if (typeof nbf === 'number' && nowSeconds < nbf) return undefined;
     if (typeof username !== 'string' || typeof revision !== 'number') return undefined;
     return { name: username, revision };
   }
@@ -80,33 +80,37 @@ function decode(text: string): Readonly<Record<string, unknown>> {
   }
 }
 
-function signerOf(options: WebTokenOptions): Signer {
+function createSigner(options: WebTokenOptions): Signer {
   const { signMethod, privateKey, publicKey } = options;
   const hash = `sha${signMethod.slice(2)}`;
   if (signMethod.startsWith('HS')) {
     const secret = readKey('priv-key', privateKey ?? '', (bytes) => bytes);
-    if (secret.length === 0) throw unfit(`${privateKey} is empty, so anyone could sign tokens`);
+    if (secret.length === 0) throw keyError(`${privateKey} is empty, so anyone could sign tokens`);
     const mac = (text: string): Buffer => createHmac(hash, secret).update(text).digest();
-    const isSigned = (text: string, given: Buffer): boolean => {
-      const own = mac(text);
-      return own.length === given.length && timingSafeEqual(own, given);
+    const verifyMac = (text: string, signature: Buffer): boolean => {
+      const expected = mac(text);
+      return expected.length === signature.length && timingSafeEqual(expected, signature);
     };
-    return { sign: mac, isSigned };
+    return { sign: mac, isSigned: verifyMac };
   }
-  const own = privateKey && readKey('priv-key', privateKey, (pem) => createPrivateKey(pem));
-  const told = publicKey && readKey('pub-key', publicKey, (pem) => createPublicKey(pem));
-  const open = own ? createPublicKey(own) : (told as KeyObject);
-  if (told && !told.equals(open)) throw unfit('auth: public and private keys do not match');
-  refuseOtherKind(signMethod, open);
+  const signingKey = privateKey && readKey('priv-key', privateKey, (pem) => createPrivateKey(pem));
+  const configuredPublicKey =
+    publicKey && readKey('pub-key', publicKey, (pem) => createPublicKey(pem));
+  const verificationKey = signingKey
+    ? createPublicKey(signingKey)
+    : (configuredPublicKey as KeyObject);
+  if (configuredPublicKey && !configuredPublicKey.equals(verificationKey))
+    throw keyError('auth: public and private keys do not match');
+  checkKeyType(signMethod, verificationKey);
   if (signMethod === 'EdDSA') {
     // Ed25519 has a built-in hash, so no algorithm is passed.
     return {
-      sign: own ? (text) => sign(null, Buffer.from(text), own) : undefined,
-      isSigned: (text, signature) => verify(null, Buffer.from(text), open, signature),
+      sign: signingKey ? (text) => sign(null, Buffer.from(text), signingKey) : undefined,
+      isSigned: (text, signature) => verify(null, Buffer.from(text), verificationKey, signature),
     };
   }
   const pss = { padding: constants.RSA_PKCS1_PSS_PADDING };
-  const form = {
+  const formatOptions = {
     ...(signMethod.startsWith('PS') ? pss : {}),
     ...(signMethod.startsWith('ES') ? { dsaEncoding: 'ieee-p1363' as const } : {}),
   };
@@ -115,14 +119,19 @@ function signerOf(options: WebTokenOptions): Signer {
     check: constants.RSA_PSS_SALTLEN_AUTO,
   };
   return {
-    sign: own
-      ? (text) => sign(hash, Buffer.from(text), { key: own, ...form, saltLength: saltLength.sign })
+    sign: signingKey
+      ? (text) =>
+          sign(hash, Buffer.from(text), {
+            key: signingKey,
+            ...formatOptions,
+            saltLength: saltLength.sign,
+          })
       : undefined,
     isSigned: (text, signature) =>
       verify(
         hash,
         Buffer.from(text),
-        { key: open, ...form, saltLength: saltLength.check },
+        { key: verificationKey, ...formatOptions, saltLength: saltLength.check },
         signature,
       ),
   };
@@ -134,19 +143,19 @@ const curves: Readonly<Record<string, string>> = {
   ES512: 'secp521r1',
 };
 
-function refuseOtherKind(signMethod: string, key: KeyObject): void {
+function checkKeyType(signMethod: string, key: KeyObject): void {
   if (signMethod === 'EdDSA') {
     if (key.asymmetricKeyType === 'ed25519') return;
-    throw unfit('sign-method=EdDSA needs an Ed25519 key');
+    throw keyError('sign-method=EdDSA needs an Ed25519 key');
   }
   const curve = curves[signMethod];
-  const isFit =
+  const isSuitable =
     curve === undefined
       ? key.asymmetricKeyType === 'rsa'
       : key.asymmetricKeyDetails?.namedCurve === curve;
-  if (isFit) return;
-  const wanted = curve === undefined ? 'an RSA key' : `a key on the curve ${curve}`;
-  throw unfit(`sign-method=${signMethod} needs ${wanted}`);
+  if (isSuitable) return;
+  const requiredKey = curve === undefined ? 'an RSA key' : `a key on the curve ${curve}`;
+  throw keyError(`sign-method=${signMethod} needs ${requiredKey}`);
 }
 
 const keyBytesMax = 1024 * 1024;
@@ -155,10 +164,10 @@ function readKey<Key>(option: string, path: string, parse: (bytes: Buffer) => Ke
   try {
     return parse(readLimitedSync(path, keyBytesMax));
   } catch (error) {
-    throw unfit(`cannot read a key from ${option}=${path}: ${errorMessage(error)}`);
+    throw keyError(`cannot read a key from ${option}=${path}: ${errorMessage(error)}`);
   }
 }
 
-function unfit(why: string): WebTokenError {
-  return new WebTokenError('E_AUTH_TOKEN_KEY', `cannot use the keys of -auth-token: ${why}`);
+function keyError(reason: string): WebTokenError {
+  return new WebTokenError('E_AUTH_TOKEN_KEY', `cannot use the keys of -auth-token: ${reason}`);
 }

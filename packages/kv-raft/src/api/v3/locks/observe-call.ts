@@ -9,46 +9,46 @@ import { oldest, rangeOf } from './queue.js';
 import type { QueueParts } from './queue.js';
 
 export class ObserveStream implements OpenStream<{ readonly name: string }> {
-  readonly #parts: QueueParts;
+  readonly #dependencies: QueueParts;
   readonly #client: Client<LeaderResponse>;
   readonly #caller: Caller;
-  readonly #leave: () => void;
+  readonly #unregister: () => void;
   #name = '';
   #watcher: Watcher | undefined;
   /** The `modRevision` of the leader key that was last sent. */
-  #told = 0;
+  #lastSentRevision = 0;
   #isBlocked = false;
   #isClosed = false;
 
-  constructor(parts: QueueParts, client: Client<LeaderResponse>, caller: Caller) {
-    this.#parts = parts;
+  constructor(dependencies: QueueParts, client: Client<LeaderResponse>, caller: Caller) {
+    this.#dependencies = dependencies;
     this.#client = client;
     this.#caller = caller;
-    this.#leave = parts.watches.join({ fail: (error) => this.#fail(error) });
+    this.#unregister = dependencies.watches.join({ fail: (error) => this.#fail(error) });
   }
 
   take({ name }: { readonly name: string }): void {
     this.#name = name;
-    this.#begin().catch((error: unknown) => this.#fail(error));
+    this.#start().catch((error: unknown) => this.#fail(error));
   }
 
   goOn(): void {
     this.#isBlocked = false;
-    this.#tell();
+    this.#sendLeader();
   }
 
   closed(): void {
     this.#isClosed = true;
-    this.#leave();
+    this.#unregister();
     this.#watcher?.close();
   }
 
-  async #begin(): Promise<void> {
-    const { member } = this.#parts;
+  async #start(): Promise<void> {
+    const { member } = this.#dependencies;
     await member.catchUp();
     if (this.#isClosed) return;
-    const asker = member.callers.askerOf(this.#caller);
-    refuse(member.machine.access.refusalOfRange(asker, rangeOf(this.#name)));
+    const requester = member.callers.askerOf(this.#caller);
+    refuse(member.machine.access.refusalOfRange(requester, rangeOf(this.#name)));
     this.#watch();
   }
 
@@ -58,20 +58,20 @@ export class ObserveStream implements OpenStream<{ readonly name: string }> {
    */
   #watch(): void {
     this.#watcher?.close();
-    this.#watcher = this.#parts.member.machine.store.watch(
+    this.#watcher = this.#dependencies.member.machine.store.watch(
       { ...rangeOf(this.#name), startRevision: 0, filters: [], prevKv: false },
-      { onEvents: () => this.#tell(), onBehind: () => this.#watch() },
+      { onEvents: () => this.#sendLeader(), onBehind: () => this.#watch() },
     );
-    this.#tell();
+    this.#sendLeader();
   }
 
-  #tell(): void {
-    const { member } = this.#parts;
+  #sendLeader(): void {
+    const { member } = this.#dependencies;
     const { store } = member.machine;
-    const found = store.range(oldest(this.#name));
-    const kv = found.ok ? found.response.kvs[0] : undefined;
-    if (this.#isBlocked || kv === undefined || kv.modRevision === this.#told) return;
-    this.#told = kv.modRevision;
+    const result = store.range(oldest(this.#name));
+    const kv = result.ok ? result.response.kvs[0] : undefined;
+    if (this.#isBlocked || kv === undefined || kv.modRevision === this.#lastSentRevision) return;
+    this.#lastSentRevision = kv.modRevision;
     this.#isBlocked = !this.#client.send({ header: member.header(store.revision), kv });
   }
 

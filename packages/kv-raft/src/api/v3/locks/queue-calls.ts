@@ -8,14 +8,14 @@ import { isStill, oldest, WaitingClient } from './queue.js';
 import type { Queue, QueueParts } from './queue.js';
 
 export function lockCalls({ member, kv }: QueueParts, queue: Queue) {
-  return withoutCodes({
+  return withUnknownCodes({
     async lock({ name, lease }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const { place, isHeld } = await queue.enter(name, lease, '', caller);
-      if (!isHeld && !(await queue.wait(name, place, client))) {
+      const { place: entry, isHeld } = await queue.enter(name, lease, '', caller);
+      if (!isHeld && !(await queue.wait(name, entry, client))) {
         throw new GrpcError(grpcStatus.unknown, 'mutex: session is expired');
       }
-      return { header: member.header(member.machine.store.revision), key: place.key };
+      return { header: member.header(member.machine.store.revision), key: entry.key };
     },
     async unlock({ key }, _bytes, caller) {
       const request = { key, rangeEnd: '', prevKv: false };
@@ -32,63 +32,68 @@ export function electionCalls({ kv }: QueueParts, queue: Queue) {
     const requestPut = { key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false };
     const request = { compare: [isStill(key, rev)], success: [{ requestPut }], failure: [] };
     const { succeeded, header } = await queue.txn(request, caller);
-    if (!succeeded) throw failure('election: not leader');
+    if (!succeeded) throw unknownError('election: not leader');
     return { header };
   };
-  return withoutCodes({
+  return withUnknownCodes({
     async campaign({ name, lease, value }, _bytes, caller) {
       const client = new WaitingClient(caller);
-      const { place, before, isHeld, header } = await queue.enter(name, lease, value, caller);
-      const leader = { name, ...place };
-      if (before !== undefined && before.value !== value) await proclaim(leader, value, caller);
-      if (!isHeld && !(await queue.wait(name, place, client))) {
-        throw failure('election: not leader');
+      const {
+        place: entry,
+        before: existing,
+        isHeld,
+        header,
+      } = await queue.enter(name, lease, value, caller);
+      const leader = { name, ...entry };
+      if (existing !== undefined && existing.value !== value) await proclaim(leader, value, caller);
+      if (!isHeld && !(await queue.wait(name, entry, client))) {
+        throw unknownError('election: not leader');
       }
       return { header, leader };
     },
     async proclaim({ leader, value }, _bytes, caller) {
-      if (leader === undefined) throw failure(noLeaderKey);
+      if (leader === undefined) throw unknownError(missingLeaderMessage);
       return proclaim(leader, value, caller);
     },
     async leader({ name }, _bytes, caller) {
       const { header, kvs } = await kv.range(oldest(name), new Uint8Array(0), caller);
-      if (kvs[0] === undefined) throw failure('election: no leader');
+      if (kvs[0] === undefined) throw unknownError('election: no leader');
       return { header, kv: kvs[0] };
     },
     async resign({ leader }, _bytes, caller) {
-      if (leader === undefined) throw failure(noLeaderKey);
+      if (leader === undefined) throw unknownError(missingLeaderMessage);
       const { header } = await queue.leave(leader, caller);
       return { header };
     },
   } satisfies UnaryCalls);
 }
 
-const keptCodes: ReadonlySet<number> = new Set([grpcStatus.cancelled, grpcStatus.unavailable]);
+const preservedCodes: ReadonlySet<number> = new Set([grpcStatus.cancelled, grpcStatus.unavailable]);
 
 /**
  * Replaces error codes with Unknown, because etcd implements these calls with its client library,
  * whose errors lose their codes. Canceled and Unavailable, which tells a client to retry, are
  * preserved.
  */
-function withoutCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
+function withUnknownCodes<Wrapped extends UnaryCalls>(calls: Wrapped): Wrapped {
   const wrapped = Object.entries(calls).map(([name, call]) => {
-    const ask = call as unknown as UnaryCall<object, object>;
-    const asked: UnaryCall<object, object> = async (...words) => {
+    const original = call as unknown as UnaryCall<object, object>;
+    const wrappedCall: UnaryCall<object, object> = async (...args) => {
       try {
-        return await ask(...words);
+        return await original(...args);
       } catch (error) {
-        const hasCode = error instanceof GrpcError && !keptCodes.has(error.code);
-        throw hasCode ? failure(error.message) : error;
+        const losesCode = error instanceof GrpcError && !preservedCodes.has(error.code);
+        throw losesCode ? unknownError(error.message) : error;
       }
     };
-    return [name, asked];
+    return [name, wrappedCall];
   });
   return Object.fromEntries(wrapped) as Wrapped;
 }
 
-const noLeaderKey = '"leader" field must be provided';
+const missingLeaderMessage = '"leader" field must be provided';
 
 /** etcd returns these errors with the code Unknown. */
-function failure(message: string): GrpcError {
+function unknownError(message: string): GrpcError {
   return new GrpcError(grpcStatus.unknown, message);
 }

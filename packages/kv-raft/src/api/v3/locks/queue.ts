@@ -11,10 +11,10 @@ import type { V3Member } from '../calls/v3-member.js';
 import type { Watches } from '../calls/watches.js';
 
 /** The TTL of the lease that is granted to a client that provides none. */
-const leaseSeconds = 60;
+const defaultLeaseTtlSeconds = 60;
 const noBytes = new Uint8Array(0);
 
-export type Place = { readonly key: string; readonly rev: number; readonly lease: bigint };
+export type QueueEntry = { readonly key: string; readonly rev: number; readonly lease: bigint };
 
 export type QueueParts = {
   readonly member: V3Member;
@@ -24,34 +24,34 @@ export type QueueParts = {
 };
 
 export class Queue {
-  readonly #parts: QueueParts;
+  readonly #dependencies: QueueParts;
 
-  constructor(parts: QueueParts) {
-    this.#parts = parts;
+  constructor(dependencies: QueueParts) {
+    this.#dependencies = dependencies;
   }
 
   /**
    * Adds the client to the queue. If it already has an entry, that entry keeps its value. The same
    * transaction reads the queue, so that a client without read permission cannot enter it.
    */
-  async enter(name: string, asked: bigint, value: string, caller: Caller) {
-    const lease = asked === 0n ? await this.#newLease(caller) : asked;
+  async enter(name: string, requestedLease: bigint, value: string, caller: Caller) {
+    const lease = requestedLease === 0n ? await this.#grantLease(caller) : requestedLease;
     // Like Go, format a negative ID as hex with a minus sign.
     const key = `${name}/${lease.toString(16)}`;
-    const first = { requestRange: oldest(name) };
+    const readFirst = { requestRange: oldest(name) };
     const txn = await this.txn(
       {
-        compare: [{ ...equal, target: targets.create, key }],
-        success: [{ requestPut: { ...plainPut, key, value, lease } }, first],
-        failure: [{ requestRange: { ...plainRange, key } }, first],
+        compare: [{ ...equalCompare, target: compareTargets.create, key }],
+        success: [{ requestPut: { ...defaultPut, key, value, lease } }, readFirst],
+        failure: [{ requestRange: { ...defaultRange, key } }, readFirst],
       },
       caller,
     );
-    const [before, leader] = txn.responses.map(({ responseRange }) => responseRange?.kvs[0]);
-    const rev = before?.createRevision ?? txn.header.revision;
+    const [existing, leader] = txn.responses.map(({ responseRange }) => responseRange?.kvs[0]);
+    const rev = existing?.createRevision ?? txn.header.revision;
     // The client already holds the lock, and canceling this call must not release it.
-    const isHeld = before !== undefined && leader?.key === key;
-    return { place: { key, rev, lease }, before, isHeld, header: txn.header };
+    const isHeld = existing !== undefined && leader?.key === key;
+    return { place: { key, rev, lease }, before: existing, isHeld, header: txn.header };
   }
 
   /**
@@ -59,22 +59,22 @@ export class Queue {
    * client cancels, the entry is removed. If this member stops, the entry stays, so that the client
    * can retry on another member.
    */
-  async wait(name: string, place: Place, client: WaitingClient): Promise<boolean> {
-    const last = { sortOrder: orders.descend, maxCreateRevision: place.rev - 1 };
-    while (!client.isGone && this.#isThere(place)) {
-      const before = this.#first({ ...oldest(name), ...last });
-      if (before === undefined) break;
-      await this.#change([before.key, place.key], client);
+  async wait(name: string, entry: QueueEntry, client: WaitingClient): Promise<boolean> {
+    const predecessorOptions = { sortOrder: sortOrders.descend, maxCreateRevision: entry.rev - 1 };
+    while (!client.isGone && this.#exists(entry)) {
+      const predecessor = this.#readFirst({ ...oldest(name), ...predecessorOptions });
+      if (predecessor === undefined) break;
+      await this.#waitForChange([predecessor.key, entry.key], client);
     }
     // The lease may have expired without this member having applied that yet.
-    if (!client.isGone) await this.#parts.member.catchUp();
-    if (!client.isGone) return this.#isThere(place);
-    await this.leave(place, client.caller);
+    if (!client.isGone) await this.#dependencies.member.catchUp();
+    if (!client.isGone) return this.#exists(entry);
+    await this.leave(entry, client.caller);
     throw refusal('requestCanceled');
   }
 
   /** Deletes an entry, unless its key has been re-created since. */
-  leave({ key, rev }: Place, caller: Caller) {
+  leave({ key, rev }: QueueEntry, caller: Caller) {
     const request = {
       compare: [isStill(key, rev)],
       success: [{ requestDeleteRange: { key, rangeEnd: '', prevKv: false } }],
@@ -84,39 +84,41 @@ export class Queue {
   }
 
   async txn(request: TxnRequest, caller: Caller) {
-    return this.#parts.kv.txn(request, rpcs.txn.request.encode(request), caller);
+    return this.#dependencies.kv.txn(request, rpcs.txn.request.encode(request), caller);
   }
 
-  #isThere({ key, rev }: Place): boolean {
-    return this.#first({ ...plainRange, key })?.createRevision === rev;
+  #exists({ key, rev }: QueueEntry): boolean {
+    return this.#readFirst({ ...defaultRange, key })?.createRevision === rev;
   }
 
-  #first(request: Parameters<V3Member['machine']['store']['range']>[0]): KeyValue | undefined {
-    const result = this.#parts.member.machine.store.range(request);
+  #readFirst(request: Parameters<V3Member['machine']['store']['range']>[0]): KeyValue | undefined {
+    const result = this.#dependencies.member.machine.store.range(request);
     return result.ok ? result.response.kvs[0] : undefined;
   }
 
   /** Resolves when one of the keys changes or the client cancels. */
-  #change(keys: readonly string[], client: WaitingClient): Promise<void> {
-    const { member, watches } = this.#parts;
+  #waitForChange(keys: readonly string[], client: WaitingClient): Promise<void> {
+    const { member, watches } = this.#dependencies;
     return new Promise<void>((resolve, reject) => {
-      const watched = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false };
-      const done = { onEvents: () => end(resolve), onBehind: () => end(resolve) };
-      const watchers = keys.map((key) => member.machine.store.watch({ ...watched, key }, done));
-      const leave = watches.join({ fail: (error) => end(() => reject(error)) });
-      client.onGone = () => end(resolve);
-      const end = (settle: () => void): void => {
+      const watchOptions = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false };
+      const callbacks = { onEvents: () => finish(resolve), onBehind: () => finish(resolve) };
+      const watchers = keys.map((key) =>
+        member.machine.store.watch({ ...watchOptions, key }, callbacks),
+      );
+      const unregister = watches.join({ fail: (error) => finish(() => reject(error)) });
+      client.onGone = () => finish(resolve);
+      const finish = (settle: () => void): void => {
         client.onGone = undefined;
-        leave();
+        unregister();
         for (const watcher of watchers) watcher.close();
         settle();
       };
     });
   }
 
-  async #newLease(caller: Caller): Promise<bigint> {
-    const { id } = await this.#parts.leases.leaseGrant(
-      { id: 0n, ttl: leaseSeconds },
+  async #grantLease(caller: Caller): Promise<bigint> {
+    const { id } = await this.#dependencies.leases.leaseGrant(
+      { id: 0n, ttl: defaultLeaseTtlSeconds },
       noBytes,
       caller,
     );
@@ -124,10 +126,10 @@ export class Queue {
   }
 }
 
-const orders = { ascend: 1, descend: 2 } as const;
-const targets = { create: 1 } as const;
+const sortOrders = { ascend: 1, descend: 2 } as const;
+const compareTargets = { create: 1 } as const;
 
-const plainRange = {
+const defaultRange = {
   rangeEnd: '',
   limit: 0,
   revision: 0,
@@ -141,8 +143,8 @@ const plainRange = {
   minCreateRevision: 0,
   maxCreateRevision: 0,
 };
-const plainPut = { prevKv: false, ignoreValue: false, ignoreLease: false };
-const equal = {
+const defaultPut = { prevKv: false, ignoreValue: false, ignoreLease: false };
+const equalCompare = {
   result: 0,
   rangeEnd: '',
   version: 0,
@@ -159,12 +161,12 @@ export function rangeOf(name: string): { readonly key: string; readonly rangeEnd
 
 /** A range request for the first entry of a queue. */
 export function oldest(name: string) {
-  const sort = { sortOrder: orders.ascend, sortTarget: 2, limit: 1 };
-  return { ...plainRange, ...rangeOf(name), ...sort };
+  const sort = { sortOrder: sortOrders.ascend, sortTarget: 2, limit: 1 };
+  return { ...defaultRange, ...rangeOf(name), ...sort };
 }
 
 export function isStill(key: string, rev: number) {
-  return { ...equal, target: targets.create, key, createRevision: rev };
+  return { ...equalCompare, target: compareTargets.create, key, createRevision: rev };
 }
 
 /** Tracks whether a queued client has canceled, which can happen at any time after its request arrives. */
@@ -186,7 +188,7 @@ export class WaitingClient {
   }
 
   /** Replaces the single cancellation listener. Undefined removes it. */
-  set onGone(tell: (() => void) | undefined) {
-    this.#onGone = tell;
+  set onGone(callback: (() => void) | undefined) {
+    this.#onGone = callback;
   }
 }

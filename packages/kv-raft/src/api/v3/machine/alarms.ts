@@ -14,18 +14,20 @@ export function alarmName(kind: number): string {
 }
 
 export class Alarms {
-  #all: readonly AlarmMember[] = [];
+  #alarms: readonly AlarmMember[] = [];
 
   get all(): readonly AlarmMember[] {
-    return this.#all;
+    return this.#alarms;
   }
 
   has(kind: number): boolean {
-    return this.#all.some(({ alarm }) => alarm === kind);
+    return this.#alarms.some(({ alarm }) => alarm === kind);
   }
 
   list(kind: number): readonly AlarmMember[] {
-    return kind === alarmKind.none ? this.#all : this.#all.filter(({ alarm }) => alarm === kind);
+    return kind === alarmKind.none
+      ? this.#alarms
+      : this.#alarms.filter(({ alarm }) => alarm === kind);
   }
 
   /**
@@ -36,25 +38,26 @@ export class Alarms {
     const isKnown = alarm === alarmKind.noSpace || alarm === alarmKind.corrupt;
     if (!isKnown || (action !== alarmAction.activate && action !== alarmAction.deactivate))
       return [];
-    const isSame = (one: AlarmMember): boolean => one.memberId === memberId && one.alarm === alarm;
-    const isThere = this.#all.some(isSame);
+    const isSame = (existing: AlarmMember): boolean =>
+      existing.memberId === memberId && existing.alarm === alarm;
+    const isActive = this.#alarms.some(isSame);
     const change = { memberId, alarm };
     if (action === alarmAction.activate) {
-      if (!isThere) this.#all = [...this.#all, change];
+      if (!isActive) this.#alarms = [...this.#alarms, change];
       return [change];
     }
-    this.#all = this.#all.filter((one) => !isSame(one));
-    return isThere ? [change] : [];
+    this.#alarms = this.#alarms.filter((existing) => !isSame(existing));
+    return isActive ? [change] : [];
   }
 
   encode(): Uint8Array {
     // The leading byte keeps the chunk nonempty, because an empty chunk ends the machine's snapshot
     // section.
-    return Buffer.concat([Buffer.from([1]), alarmResponse.encode({ alarms: this.#all })]);
+    return Buffer.concat([Buffer.from([1]), alarmResponse.encode({ alarms: this.#alarms })]);
   }
 
   restore(bytes: Uint8Array | undefined): void {
     if (bytes?.[0] !== 1) throw new Error('the snapshot of the v3 API does not begin with alarms');
-    this.#all = alarmResponse.decode(bytes.subarray(1)).alarms;
+    this.#alarms = alarmResponse.decode(bytes.subarray(1)).alarms;
   }
 }

@@ -6,8 +6,8 @@ import type { AuthError, AuthStore } from '@corral/mvcc';
 import { commandType } from './commands.js';
 import type { Tokens } from './tokens.js';
 
-type Parts = { readonly auth: AuthStore; readonly tokens: Tokens };
-type Change<Request> = (parts: Parts, request: Request) => AuthError | undefined;
+type AuthContext = { readonly auth: AuthStore; readonly tokens: Tokens };
+type Change<Request> = (context: AuthContext, request: Request) => AuthError | undefined;
 type RequestOf<Name extends RpcName> = ReturnType<(typeof rpcs)[Name]['request']['decode']>;
 
 const changes = {
@@ -18,7 +18,7 @@ const changes = {
   },
   userAdd({ auth }, { name, hashedPassword, options }) {
     const noPassword = options?.noPassword ?? false;
-    return auth.addUser({ name, password: textOf(hashedPassword), noPassword });
+    return auth.addUser({ name, password: decodeBase64(hashedPassword), noPassword });
   },
   userDelete({ auth, tokens }, { name }) {
     const error = auth.deleteUser(name);
@@ -27,7 +27,7 @@ const changes = {
   },
   userChangePassword({ auth, tokens }, { name, hashedPassword }) {
     tokens.forget(name);
-    return auth.changePassword(name, textOf(hashedPassword));
+    return auth.changePassword(name, decodeBase64(hashedPassword));
   },
   userGrantRole: ({ auth }, { user, role }) => auth.grantRole(user, role),
   userRevokeRole: ({ auth }, { name, role }) => auth.revokeRole(name, role),
@@ -49,16 +49,16 @@ export const authChangeNames = Object.keys(changes) as readonly AuthChangeName[]
 export function authChangeOf(
   type: number,
   bytes: Uint8Array,
-): ((parts: Parts) => AuthError | undefined) | undefined {
-  const name = names.get(type);
+): ((context: AuthContext) => AuthError | undefined) | undefined {
+  const name = namesByType.get(type);
   if (name === undefined) return undefined;
   const request = rpcs[name].request.decode(bytes);
-  return (parts) => (changes[name] as Change<object>)(parts, request);
+  return (context) => (changes[name] as Change<object>)(context, request);
 }
 
 /** Applies a login whose password was already verified, and returns its token. */
 export function logIn(
-  { auth, tokens }: Parts,
+  { auth, tokens }: AuthContext,
   bytes: Uint8Array,
   index: number,
 ): { readonly token: string } | { readonly error: AuthError } {
@@ -70,10 +70,10 @@ export function logIn(
   return { token };
 }
 
-const names = new Map<number, AuthChangeName>(
+const namesByType = new Map<number, AuthChangeName>(
   authChangeNames.map((name) => [commandType[name], name]),
 );
 
-function textOf(base64: string): string {
+function decodeBase64(base64: string): string {
   return Buffer.from(base64, 'base64').toString('latin1');
 }

@@ -26,7 +26,7 @@ export function isCommand(command: V3Command): boolean {
   }
 }
 
-const hasWholeNumbers = (bytes: Uint8Array): boolean => bytes.length % 8 === 0;
+const isInt64List = (bytes: Uint8Array): boolean => bytes.length % 8 === 0;
 
 /** Request limits are not checked here. The member that received the request has applied its own. */
 const checks: ReadonlyMap<number, (bytes: Uint8Array) => boolean> = new Map([
@@ -42,8 +42,8 @@ const checks: ReadonlyMap<number, (bytes: Uint8Array) => boolean> = new Map([
     (bytes) => checkLeaseGrant(leaseGrantRequest.decode(bytes)) === undefined,
   ],
   [commandType.leaseRevoke, (bytes) => Boolean(leaseRevokeRequest.decode(bytes))],
-  [commandType.leaseRenew, hasWholeNumbers],
-  [commandType.leaseExpire, hasWholeNumbers],
+  [commandType.leaseRenew, isInt64List],
+  [commandType.leaseExpire, isInt64List],
   [commandType.alarm, (bytes) => Boolean(rpcs.alarm.request.decode(bytes))],
   [commandType.authenticate, (bytes) => Boolean(internalAuthenticateRequest.decode(bytes))],
 ] as const satisfies readonly [number, (bytes: Uint8Array) => boolean][]);

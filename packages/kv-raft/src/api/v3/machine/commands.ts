@@ -45,13 +45,13 @@ export const commandType = {
  */
 export function asked({ name, revision }: Asker, { type, bytes }: V3Command): V3Command {
   const header = requestHeader.encode({ username: name, authRevision: revision });
-  const numbers = Buffer.alloc(4);
-  numbers.writeUInt32BE(header.length);
-  const all = Buffer.concat([numbers, header, Buffer.from([type]), bytes]);
-  return { type: commandType.asked, bytes: all };
+  const lengthPrefix = Buffer.alloc(4);
+  lengthPrefix.writeUInt32BE(header.length);
+  const wrapped = Buffer.concat([lengthPrefix, header, Buffer.from([type]), bytes]);
+  return { type: commandType.asked, bytes: wrapped };
 }
 
-type AskedCommand = V3Command & {
+type UnwrappedCommand = V3Command & {
   readonly asker: Asker;
   /**
    * True if the command names no sender. It comes from a member itself, or from a client of a
@@ -60,7 +60,7 @@ type AskedCommand = V3Command & {
   readonly isPlain: boolean;
 };
 
-export function readAsked(command: V3Command): AskedCommand {
+export function readAsked(command: V3Command): UnwrappedCommand {
   const { bytes } = command;
   if (command.type !== commandType.asked) {
     // Avoid a spread here. With more properties after one, V8 creates new hidden classes on each
@@ -68,15 +68,15 @@ export function readAsked(command: V3Command): AskedCommand {
     return { asker: nobody, isPlain: true, type: command.type, bytes };
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const end = bytes.length < 4 ? Infinity : 4 + view.getUint32(0);
-  const type = bytes[end];
+  const headerEnd = bytes.length < 4 ? Infinity : 4 + view.getUint32(0);
+  const type = bytes[headerEnd];
   if (type === undefined || type === commandType.asked) throw new WireError('no command');
-  const { username, authRevision } = requestHeader.decode(bytes.subarray(4, end));
+  const { username, authRevision } = requestHeader.decode(bytes.subarray(4, headerEnd));
   return {
     asker: { name: username, revision: authRevision },
     isPlain: false,
     type,
-    bytes: bytes.subarray(end + 1),
+    bytes: bytes.subarray(headerEnd + 1),
   };
 }
 

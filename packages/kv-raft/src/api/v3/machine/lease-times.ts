@@ -5,7 +5,7 @@ import type { Lease } from '@corral/mvcc';
 
 export class LeaseTimes {
   readonly #clock: Clock;
-  readonly #ends = new Map<bigint, number>();
+  readonly #expiries = new Map<bigint, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -13,17 +13,17 @@ export class LeaseTimes {
 
   /** Records a grant or renewal: the lease expires in `ttl` seconds. */
   granted(id: bigint, ttl: number): void {
-    this.#ends.set(id, this.#clock.now() + 1000 * ttl);
+    this.#expiries.set(id, this.#clock.now() + 1000 * ttl);
   }
 
   /** Forgets a lease that was revoked or has expired. */
   ended(id: bigint): void {
-    this.#ends.delete(id);
+    this.#expiries.delete(id);
   }
 
   /** Gives each lease its full TTL, because a snapshot does not record renewal times. */
   restore(leases: readonly Lease[]): void {
-    this.#ends.clear();
+    this.#expiries.clear();
     for (const { id, grantedTtl } of leases) this.granted(id, grantedTtl);
   }
 
@@ -31,30 +31,31 @@ export class LeaseTimes {
    * Handles a leader change `leaderAgeMs` ago. Leases that were last renewed before it get their
    * full TTL plus `extraMs`, counted from the change.
    */
-  promoted(leases: readonly Lease[], agoMs: number, moreMs: number): void {
-    const since = this.#clock.now() - agoMs;
+  promoted(leases: readonly Lease[], leaderAgeMs: number, extraMs: number): void {
+    const leaderSince = this.#clock.now() - leaderAgeMs;
     for (const { id, grantedTtl } of leases) {
-      const wholeMs = 1000 * grantedTtl;
-      const grantedAt = (this.#ends.get(id) ?? -Infinity) - wholeMs;
-      if (grantedAt <= since) this.#ends.set(id, since + wholeMs + moreMs);
+      const ttlMs = 1000 * grantedTtl;
+      const grantedAt = (this.#expiries.get(id) ?? -Infinity) - ttlMs;
+      if (grantedAt <= leaderSince) this.#expiries.set(id, leaderSince + ttlMs + extraMs);
     }
   }
 
   /** Extends leases so that none expires within `ms`. */
   spare(ms: number): void {
     const earliest = this.#clock.now() + ms;
-    for (const [id, end] of this.#ends) if (end < earliest) this.#ends.set(id, earliest);
+    for (const [id, expiry] of this.#expiries)
+      if (expiry < earliest) this.#expiries.set(id, earliest);
   }
 
   /** The lease's remaining time in milliseconds, never negative. */
   left(id: bigint): number {
-    return Math.max(0, (this.#ends.get(id) ?? 0) - this.#clock.now());
+    return Math.max(0, (this.#expiries.get(id) ?? 0) - this.#clock.now());
   }
 
   /** Returns the IDs of the expired leases, earliest first. */
   over(): readonly bigint[] {
     const now = this.#clock.now();
-    const over = [...this.#ends].filter(([, end]) => end <= now);
-    return over.sort(([, a], [, b]) => a - b).map(([id]) => id);
+    const expired = [...this.#expiries].filter(([, expiry]) => expiry <= now);
+    return expired.sort(([, a], [, b]) => a - b).map(([id]) => id);
   }
 }

@@ -4,14 +4,14 @@ import { failures } from '@corral/etcd3';
 import { GrpcError } from '@corral/grpc';
 
 /** A client that waits for work and may cancel it. */
-type Waiting = { onCancel: (() => void) | undefined };
+type Cancelable = { onCancel: (() => void) | undefined };
 
 export class Scheduler {
   readonly #defer: (run: () => void) => void;
   readonly #onFinished: () => void;
-  readonly #waiting: (() => void)[] = [];
+  readonly #queue: (() => void)[] = [];
   /** True if long-running work has started in this iteration. Further work must then queue. */
-  #hasBegun = false;
+  #hasStartedWork = false;
 
   /** `defer` runs a function after pending I/O has been processed. */
   constructor(defer: (run: () => void) => void, onFinished: () => void) {
@@ -24,94 +24,94 @@ export class Scheduler {
    * once. If that finishes the work, the value is returned without a promise, which is faster. The
    * work is abandoned if the client cancels.
    */
-  run<Value>(parts: Generator<undefined, Value>, client?: Waiting): Value | Promise<Value> {
+  run<Value>(steps: Generator<undefined, Value>, client?: Cancelable): Value | Promise<Value> {
     // Run only one first step at once, because many requests may arrive in the same iteration.
-    if (!this.#hasBegun) {
-      const first = parts.next();
+    if (!this.#hasStartedWork) {
+      const first = steps.next();
       if (first.done === true) return first.value;
-      this.#hasBegun = true;
+      this.#hasStartedWork = true;
     }
-    return this.#finish(parts, client);
+    return this.#finish(steps, client);
   }
 
   /** Calls `start` after `wait` resolves, unless the client has canceled by then. */
   async runBehind<Value>(
     wait: Promise<void>,
-    begin: () => Value | Promise<Value>,
-    client: Waiting,
+    start: () => Value | Promise<Value>,
+    client: Cancelable,
   ): Promise<Value> {
-    const presence = new Presence(client);
+    const cancellation = new CancellationListener(client);
     try {
       await wait;
     } finally {
-      presence.forget();
+      cancellation.forget();
     }
-    if (presence.isOver) throw canceled();
-    return begin();
+    if (cancellation.isOver) throw canceledError();
+    return start();
   }
 
   /** Resolves when the caller may run its next step. */
   next(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#waiting.push(resolve) === 1) this.#defer(() => this.#call());
+      if (this.#queue.push(resolve) === 1) this.#defer(() => this.#runNext());
     });
   }
 
-  #call(): void {
-    this.#hasBegun = false;
-    const turn = this.#waiting.shift();
-    if (this.#waiting.length > 0) this.#defer(() => this.#call());
-    turn?.();
+  #runNext(): void {
+    this.#hasStartedWork = false;
+    const resume = this.#queue.shift();
+    if (this.#queue.length > 0) this.#defer(() => this.#runNext());
+    resume?.();
   }
 
-  async #finish<Value>(parts: Generator<undefined, Value>, client?: Waiting): Promise<Value> {
-    const presence = new Presence(client);
+  async #finish<Value>(steps: Generator<undefined, Value>, client?: Cancelable): Promise<Value> {
+    const cancellation = new CancellationListener(client);
     try {
       for (;;) {
         await this.next();
-        if (presence.isOver) throw canceled();
-        const part = parts.next();
-        if (part.done === true) return part.value;
+        if (cancellation.isOver) throw canceledError();
+        const step = steps.next();
+        if (step.done === true) return step.value;
       }
     } finally {
-      presence.forget();
+      cancellation.forget();
       // Let the generator release whatever it holds.
-      parts.return(undefined as never);
+      steps.return(undefined as never);
       this.#onFinished();
     }
   }
 }
 
 /** Records whether a client cancels, and still notifies the client's previous listener. */
-class Presence {
+class CancellationListener {
   isOver = false;
-  readonly #client: Waiting | undefined;
-  readonly #tell: Waiting['onCancel'];
+  readonly #client: Cancelable | undefined;
+  readonly #previousListener: Cancelable['onCancel'];
 
-  constructor(client: Waiting | undefined) {
+  constructor(client: Cancelable | undefined) {
     this.#client = client;
-    this.#tell = client?.onCancel;
+    this.#previousListener = client?.onCancel;
     if (client === undefined) return;
     client.onCancel = () => {
       this.isOver = true;
-      this.#tell?.();
+      this.#previousListener?.();
     };
   }
 
   forget(): void {
-    if (this.#client !== undefined) this.#client.onCancel = this.#tell;
+    if (this.#client !== undefined) this.#client.onCancel = this.#previousListener;
   }
 }
 
 /** Like `then`, but calls `callback` synchronously if `value` is not a promise. */
 export function whenDone<Value, Result>(
   value: Value | Promise<Value>,
-  use: (value: Value) => Result,
+  callback: (value: Value) => Result,
 ): Result | Promise<Result> {
-  return value instanceof Promise ? value.then(use) : use(value);
+  return value instanceof Promise ? value.then(callback) : callback(value);
 }
 
-function canceled(): GrpcError {
+function canceledError(): GrpcError {
   const { code, message } = failures.requestCanceled;
   return new GrpcError(code, message);
 }

@@ -4,8 +4,8 @@ import type { DatabaseContent, StoredRevision } from '@corral/etcd3';
 import type { V3Machine } from './v3-machine.js';
 
 /** The amount of work that is done before yielding to the event loop. */
-const partPages = 2_000;
-const partRevisions = 5_000;
+const pagesPerStep = 2_000;
+const revisionsPerStep = 5_000;
 
 type Content = Omit<DatabaseContent, 'progress'> & {
   readonly compactRevision: number;
@@ -21,33 +21,33 @@ export async function databaseOf(
   pause: () => Promise<void>,
   members?: DatabaseContent['members'],
 ): Promise<DatabaseFile> {
-  const { compactRevision, ...content } = await machine.scheduler.run(contentOf(machine));
-  const all = { ...content, members, progress: { compactRevision, ...progress } };
-  const file = new DatabaseFile(all);
-  while (!file.measure(partPages)) await pause();
+  const { compactRevision, ...content } = await machine.scheduler.run(collectContent(machine));
+  const databaseContent = { ...content, members, progress: { compactRevision, ...progress } };
+  const file = new DatabaseFile(databaseContent);
+  while (!file.measure(pagesPerStep)) await pause();
   return file;
 }
 
 /** Collects a consistent view, regardless of writes and compactions between the steps. */
-function* contentOf({
+function* collectContent({
   store,
   auth,
 }: Pick<V3Machine, 'store' | 'auth'>): Generator<undefined, Content> {
-  const users = auth.data();
+  const authData = auth.data();
   const leases = store
     .leases()
     .map(({ id, grantedTtl }) => ({ id, ttl: grantedTtl, remainingTtl: 0 }));
   const compactRevision = Math.max(store.compactRevision, 0);
-  const newest = store.revision;
+  const currentRevision = store.revision;
   const revisions: StoredRevision[] = [];
-  let last: StoredRevision | undefined;
+  let previous: StoredRevision | undefined;
   for (const kv of yield* store.versionsInParts()) {
     // `sub` numbers the changes within one revision.
-    const sub = last?.kv.modRevision === kv.modRevision ? last.sub + 1 : 0;
+    const sub = previous?.kv.modRevision === kv.modRevision ? previous.sub + 1 : 0;
     // The empty key marks a bumped revision, which etcd does not store as a deletion. (MvccStore.leaveOutRevisions)
-    const isBump = kv.key === '' && kv.modRevision === newest;
-    last = { sub, deleted: kv.version === 0 && !isBump, kv };
-    if (revisions.push(last) % partRevisions === 0) yield;
+    const isBump = kv.key === '' && kv.modRevision === currentRevision;
+    previous = { sub, deleted: kv.version === 0 && !isBump, kv };
+    if (revisions.push(previous) % revisionsPerStep === 0) yield;
   }
-  return { revisions: () => revisions, leases, compactRevision, auth: users };
+  return { revisions: () => revisions, leases, compactRevision, auth: authData };
 }

@@ -3,7 +3,7 @@
 import type { Clock } from '@corral/kit';
 
 /** The default of `--auth-token-ttl`. */
-export const tokenSecondsByDefault = 300;
+export const defaultTokenTtlSeconds = 300;
 
 type Login = { readonly name: string; readonly end: number };
 
@@ -13,16 +13,16 @@ export class Tokens {
   /** Ordered by expiry time. */
   readonly #logins = new Map<string, Login>();
 
-  constructor(clock: Clock, ttlSeconds = tokenSecondsByDefault) {
+  constructor(clock: Clock, ttlSeconds = defaultTokenTtlSeconds) {
     this.#clock = clock;
     this.#ttlMs = 1000 * ttlSeconds;
   }
 
   add(token: string, name: string): void {
     const now = this.#clock.now();
-    for (const [old, { end }] of this.#logins) {
-      if (end > now) break;
-      this.#logins.delete(old);
+    for (const [oldToken, { end: expiresAt }] of this.#logins) {
+      if (expiresAt > now) break;
+      this.#logins.delete(oldToken);
     }
     this.#logins.set(token, { name, end: now + this.#ttlMs });
   }

@@ -52,10 +52,10 @@ export class V3Machine implements Machine {
   onApplied: ((command: V3Command, result: MachineResult, startedAt: number) => void) | undefined;
   readonly #clock: Clock;
   readonly #defer: V3MachineOptions['defer'];
-  #seen = 0;
+  #lastAppliedIndex = 0;
   #heldBytes = 0;
-  #isFreeing = false;
-  #onFreed: (() => void)[] = [];
+  #isCompactionScheduled = false;
+  #compactionWaiters: (() => void)[] = [];
 
   constructor({ clock, tokenSeconds, defer }: V3MachineOptions) {
     this.#clock = clock;
@@ -63,7 +63,7 @@ export class V3Machine implements Machine {
     this.tokens = new Tokens(clock, tokenSeconds);
     this.#defer = defer;
     // Compaction is held back by open reads, so resume it whenever one finishes.
-    this.scheduler = new Scheduler(defer, () => this.#free());
+    this.scheduler = new Scheduler(defer, () => this.#continueCompaction());
   }
 
   /**
@@ -82,7 +82,7 @@ export class V3Machine implements Machine {
 
   /** The log index of the last applied v3 command. */
   get seen(): number {
-    return this.#seen;
+    return this.#lastAppliedIndex;
   }
 
   accepts(data: Uint8Array): boolean {
@@ -93,14 +93,14 @@ export class V3Machine implements Machine {
     const startedAt = this.#clock.now();
     try {
       const command = readAsked(decodeV3Command(entry.data));
-      const result = this.#run(command, entry);
-      if (!('next' in result)) return this.#applied(command, result, startedAt);
-      const first = result.next();
-      if (first.done === true) return this.#applied(command, first.value, startedAt);
-      return new LongCommand(this.#finish(command, result, startedAt));
+      const result = this.#execute(command, entry);
+      if (!('next' in result)) return this.#reportApplied(command, result, startedAt);
+      const firstStep = result.next();
+      if (firstStep.done === true) return this.#reportApplied(command, firstStep.value, startedAt);
+      return new LongCommand(this.#finishSteps(command, result, startedAt));
     } catch (error) {
       // A command is decoded before it changes anything, so this is a clean no-op.
-      if (error instanceof WireError) return nothing;
+      if (error instanceof WireError) return noOpResult;
       throw error;
     }
   }
@@ -108,95 +108,99 @@ export class V3Machine implements Machine {
   /** Resolves when all compacted revisions have been physically removed. */
   freed(): Promise<void> {
     if (!this.store.isCompacting) return Promise.resolve();
-    return new Promise((resolve) => this.#onFreed.push(resolve));
+    return new Promise((resolve) => this.#compactionWaiters.push(resolve));
   }
 
   /** The snapshot's chunks are, in order: the alarms, the users and roles, and the store. */
   beginSnapshot(): SnapshotInProgress {
     const source = this.store.beginSnapshot();
-    const before = [this.alarms.encode(), ...authChunks(this.auth)];
+    const leadingChunks = [this.alarms.encode(), ...encodeAuthChunks(this.auth)];
     return {
       next: (maxBytes) => {
-        const chunk = before.shift() ?? source.next(maxBytes);
-        if (chunk === undefined) this.#free();
+        const chunk = leadingChunks.shift() ?? source.next(maxBytes);
+        if (chunk === undefined) this.#continueCompaction();
         return chunk;
       },
       cancel: () => {
         source.cancel();
-        this.#free();
+        this.#continueCompaction();
       },
     };
   }
 
   restore(chunks: Iterable<Uint8Array> | undefined): void {
-    const parts = this.restoreInParts(chunks);
-    while (parts.next().done !== true) continue;
+    const steps = this.restoreInParts(chunks);
+    while (steps.next().done !== true) continue;
   }
 
   *restoreInParts(chunks: Iterable<Uint8Array> | undefined): Generator<undefined, void> {
     const source = (chunks ?? emptySnapshot())[Symbol.iterator]();
-    const first = source.next();
+    const alarmsChunk = source.next();
     const { auth, rest } = readAuthChunk(source);
     const replaceStore = yield* this.store.restoreInParts(rest);
-    this.alarms.restore(first.done === true ? undefined : first.value);
+    this.alarms.restore(alarmsChunk.done === true ? undefined : alarmsChunk.value);
     this.auth.restore(auth);
     this.tokens.clear();
     replaceStore();
     this.defragment();
     this.leaseTimes.restore(this.store.leases());
-    this.#free();
+    this.#continueCompaction();
   }
 
-  #run(
-    { asker, isPlain, type, bytes }: ReturnType<typeof readAsked>,
+  #execute(
+    { asker: requester, isPlain: isAnonymous, type, bytes }: ReturnType<typeof readAsked>,
     { index, term }: Entry,
-  ): MachineResult | Parts {
+  ): MachineResult | ApplySteps {
     const { store, access } = this;
     // Members compact and raise alarms on their own, without a sender. The same commands from a
     // client always have one.
-    const refusalOfManager = () => (isPlain ? undefined : this.auth.refusalOfRoot(asker));
-    this.#seen = index;
+    const checkAdmin = () => (isAnonymous ? undefined : this.auth.refusalOfRoot(requester));
+    this.#lastAppliedIndex = index;
     switch (type) {
       case commandType.put: {
         const put = putRequest.decode(bytes);
-        return unless(access.refusalOfPut(asker, put), () => store.put(put));
+        return runIfAllowed(access.refusalOfPut(requester, put), () => store.put(put));
       }
       case commandType.deleteRange: {
         const deletion = deleteRangeRequest.decode(bytes);
-        return unless(access.refusalOfDelete(asker, deletion), () =>
+        return runIfAllowed(access.refusalOfDelete(requester, deletion), () =>
           store.deleteRangeInParts(deletion),
         );
       }
       case commandType.txn: {
         const txn = txnRequest.decode(bytes);
-        return unless(
-          access.refusalOfTxn(asker, txn),
+        return runIfAllowed(
+          access.refusalOfTxn(requester, txn),
           () => store.shortTxn(txn) ?? store.txnInParts(txn),
         );
       }
       case commandType.compact: {
         const { revision } = compactionRequest.decode(bytes);
-        return unless(refusalOfManager(), () => this.#compact(revision));
+        return runIfAllowed(checkAdmin(), () => this.#compact(revision));
       }
       case commandType.leaseGrant:
         return this.#grant(leaseGrantRequest.decode(bytes), index);
       case commandType.leaseRevoke: {
         const { id } = leaseRevokeRequest.decode(bytes);
-        return unless(access.refusalOfLease(asker, 'write', id), () => this.#revoke([id]));
+        return runIfAllowed(access.refusalOfLease(requester, 'write', id), () =>
+          this.#revoke([id]),
+        );
       }
       case commandType.leaseRenew:
         return { ok: true, response: decodeNumbers(bytes).map((id) => this.#renew(id, index)) };
       case commandType.leaseExpire: {
-        const [decidedIn, seen = 0n, ...ids] = decodeNumbers(bytes);
+        const [proposalTerm, leaderAppliedIndex = 0n, ...ids] = decodeNumbers(bytes);
         // Ignore an expiry from a deposed leader, which may have missed later renewals.
-        if (decidedIn !== BigInt(term)) return nothing;
+        if (proposalTerm !== BigInt(term)) return noOpResult;
         // Spare the leases whose renewal was still in the log when the leader proposed the expiry.
-        return this.#revoke(ids.filter((id) => (store.lease(id)?.renewedAt ?? 0) <= seen));
+        return this.#revoke(
+          ids.filter((id) => (store.lease(id)?.renewedAt ?? 0) <= leaderAppliedIndex),
+        );
       }
       case commandType.alarm: {
         const change = rpcs.alarm.request.decode(bytes);
         const apply = () => ({ ok: true, response: this.alarms.apply(change) }) as const;
-        return unless(refusalOfManager(), apply);
+        return runIfAllowed(checkAdmin(), apply);
       }
       case commandType.authenticate: {
         const login = logIn(this, bytes, index);
@@ -205,33 +209,35 @@ export class V3Machine implements Machine {
       default: {
         const change = authChangeOf(type, bytes);
         if (change !== undefined) {
-          return unless(this.auth.refusalOfRoot(asker) ?? change(this), () => this.#header());
+          return runIfAllowed(this.auth.refusalOfRoot(requester) ?? change(this), () =>
+            this.#headerResult(),
+          );
         }
         throw new Error(`entry ${index} contains a v3 command that this version does not support`);
       }
     }
   }
 
-  *#finish(command: V3Command, parts: Parts, startedAt: number): Parts {
-    const result = yield* parts;
+  *#finishSteps(command: V3Command, steps: ApplySteps, startedAt: number): ApplySteps {
+    const result = yield* steps;
     // Compaction was held back by this command.
-    this.#free();
-    return this.#applied(command, result, startedAt);
+    this.#continueCompaction();
+    return this.#reportApplied(command, result, startedAt);
   }
 
-  #applied(command: V3Command, result: MachineResult, startedAt: number): MachineResult {
+  #reportApplied(command: V3Command, result: MachineResult, startedAt: number): MachineResult {
     this.onApplied?.(command, result, startedAt);
     return result;
   }
 
-  #header(): MachineResult {
+  #headerResult(): MachineResult {
     return { ok: true, response: { header: { revision: this.store.revision } } };
   }
 
   #compact(revision: number): Result<unknown> {
     this.#heldBytes = this.heldBytes;
     const result = this.store.compact(revision);
-    this.#free();
+    this.#continueCompaction();
     return result;
   }
 
@@ -241,7 +247,7 @@ export class V3Machine implements Machine {
     return result;
   }
 
-  #revoke(ids: readonly bigint[]): Parts {
+  #revoke(ids: readonly bigint[]): ApplySteps {
     for (const id of ids) this.leaseTimes.ended(id);
     return this.store.revokeInParts(ids);
   }
@@ -256,26 +262,27 @@ export class V3Machine implements Machine {
   }
 
   /** Physically removes compacted revisions, one step per event-loop iteration. */
-  #free(): void {
-    if (this.#isFreeing) return;
-    this.#isFreeing = true;
+  #continueCompaction(): void {
+    if (this.#isCompactionScheduled) return;
+    this.#isCompactionScheduled = true;
     this.#defer(() => {
-      this.#isFreeing = false;
-      if (this.store.continueCompaction()) this.#free();
-      if (!this.store.isCompacting) for (const tell of this.#onFreed.splice(0)) tell();
+      this.#isCompactionScheduled = false;
+      if (this.store.continueCompaction()) this.#continueCompaction();
+      if (!this.store.isCompacting)
+        for (const resolve of this.#compactionWaiters.splice(0)) resolve();
     });
   }
 }
 
 type MachineResult = Result<unknown> | Result<unknown, AuthError>;
-type Parts = Generator<undefined, MachineResult>;
+type ApplySteps = Generator<undefined, MachineResult>;
 
-const nothing: MachineResult = { ok: true, response: undefined };
+const noOpResult: MachineResult = { ok: true, response: undefined };
 
-function unless<Ran extends MachineResult | Parts>(
+function runIfAllowed<Outcome extends MachineResult | ApplySteps>(
   error: AuthError | undefined,
-  run: () => Ran,
-): MachineResult | Ran {
+  run: () => Outcome,
+): MachineResult | Outcome {
   return error === undefined ? run() : refused(error);
 }
 
@@ -286,12 +293,12 @@ function* emptySnapshot(): Generator<Uint8Array> {
 }
 
 /** The first byte of the auth chunk. No store chunk starts with this byte. */
-const authMark = 2;
+const authChunkTag = 2;
 
 /** Returns the snapshot chunk with users and roles, or none if auth has never been used. */
-function authChunks(auth: AuthStore): readonly Uint8Array[] {
+function encodeAuthChunks(auth: AuthStore): readonly Uint8Array[] {
   if (!auth.isUsed) return [];
-  return [Buffer.concat([Buffer.from([authMark]), encodeAuthData(auth.data())])];
+  return [Buffer.concat([Buffer.from([authChunkTag]), encodeAuthData(auth.data())])];
 }
 
 /** Decodes the auth chunk if it comes next, and returns the remaining chunks. */
@@ -302,10 +309,11 @@ function readAuthChunk(chunks: Iterator<Uint8Array>): {
   const first = chunks.next();
   const rest = { [Symbol.iterator]: () => chunks };
   if (first.done === true) return { auth: undefined, rest };
-  if (first.value[0] === authMark) return { auth: decodeAuthData(first.value.subarray(1)), rest };
-  const all = (function* () {
+  if (first.value[0] === authChunkTag)
+    return { auth: decodeAuthData(first.value.subarray(1)), rest };
+  const allChunks = (function* () {
     yield first.value;
     yield* rest;
   })();
-  return { auth: undefined, rest: all };
+  return { auth: undefined, rest: allChunks };
 }

@@ -10,7 +10,7 @@ export type Frame =
 export class FrameError extends Error {}
 
 const opcodes = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
-const controls = new Map([
+const controlKinds = new Map([
   [opcodes.close, 'close'],
   [opcodes.ping, 'ping'],
   [opcodes.pong, 'pong'],
@@ -22,7 +22,7 @@ const maskBytes = 4;
 const controlBytesMax = 125;
 const noBytes = Buffer.alloc(0);
 
-type Head = {
+type FrameHeader = {
   readonly opcode: number;
   readonly isFinal: boolean;
   readonly bytes: number;
@@ -32,61 +32,71 @@ type Head = {
 
 export class FrameReader {
   /** An incomplete header or control frame, kept until the rest arrives. */
-  #begun: Buffer = noBytes;
+  #buffered: Buffer = noBytes;
   /** The data frame whose payload is being received. `#payloadOffset` counts the bytes so far. */
-  #open: Head | undefined;
-  #taken = 0;
+  #currentFrame: FrameHeader | undefined;
+  #payloadOffset = 0;
   #isInMessage = false;
 
   /** Yields the frames in `bytes`, which is unmasked in place. Throws `FrameError` after the last valid frame. */
   *read(bytes: Buffer): Generator<Frame> {
-    let rest = this.#begun.length === 0 ? bytes : Buffer.concat([this.#begun, bytes]);
-    this.#begun = noBytes;
+    let rest = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes]);
+    this.#buffered = noBytes;
     for (;;) {
-      if (this.#open === undefined) {
-        const head = this.#readHead(rest);
-        const control = head && controls.get(head.opcode);
-        if (head === undefined || (control && rest.length < head.length + head.bytes)) {
-          this.#begun = rest;
+      if (this.#currentFrame === undefined) {
+        const header = this.#readHeader(rest);
+        const controlKind = header && controlKinds.get(header.opcode);
+        if (header === undefined || (controlKind && rest.length < header.length + header.bytes)) {
+          this.#buffered = rest;
           return;
         }
-        rest = rest.subarray(head.length);
-        if (control !== undefined) {
-          yield { kind: control, payload: unmask(rest.subarray(0, head.bytes), head.mask, 0) };
-          rest = rest.subarray(head.bytes);
+        rest = rest.subarray(header.length);
+        if (controlKind !== undefined) {
+          yield {
+            kind: controlKind,
+            payload: unmask(rest.subarray(0, header.bytes), header.mask, 0),
+          };
+          rest = rest.subarray(header.bytes);
           continue;
         }
-        this.#open = head;
-        this.#taken = 0;
+        this.#currentFrame = header;
+        this.#payloadOffset = 0;
       }
-      const { bytes: all, mask, isFinal } = this.#open;
-      if (rest.length === 0 && all > this.#taken) return;
-      const part = unmask(rest.subarray(0, all - this.#taken), mask, this.#taken);
-      rest = rest.subarray(part.length);
-      this.#taken += part.length;
-      const isWhole = this.#taken === all;
-      if (isWhole) this.#open = undefined;
-      yield { kind: 'message', part, isLast: isWhole && isFinal };
+      const { bytes: payloadBytes, mask, isFinal } = this.#currentFrame;
+      if (rest.length === 0 && payloadBytes > this.#payloadOffset) return;
+      const chunk = unmask(
+        rest.subarray(0, payloadBytes - this.#payloadOffset),
+        mask,
+        this.#payloadOffset,
+      );
+      rest = rest.subarray(chunk.length);
+      this.#payloadOffset += chunk.length;
+      const isComplete = this.#payloadOffset === payloadBytes;
+      if (isComplete) this.#currentFrame = undefined;
+      yield { kind: 'message', part: chunk, isLast: isComplete && isFinal };
     }
   }
 
   /** Returns undefined if the header is incomplete. */
-  #readHead(bytes: Buffer): Head | undefined {
+  #readHeader(bytes: Buffer): FrameHeader | undefined {
     const [first, second] = bytes;
     if (first === undefined || second === undefined) return undefined;
     this.#check(first, second);
-    const short = second & ~maskBit;
-    const wide = short === 127 ? 8 : short === 126 ? 2 : 0;
-    const length = 2 + wide + maskBytes;
+    const shortLength = second & ~maskBit;
+    const extendedLengthBytes = shortLength === 127 ? 8 : shortLength === 126 ? 2 : 0;
+    const length = 2 + extendedLengthBytes + maskBytes;
     if (bytes.length < length) return undefined;
     const opcode = first & 0xf;
     const isFinal = (first & finalBit) !== 0;
-    if (!controls.has(opcode)) this.#isInMessage = !isFinal;
-    const told = wide === 8 ? Number(bytes.readBigUInt64BE(2)) : bytes.readUIntBE(2, wide || 1);
+    if (!controlKinds.has(opcode)) this.#isInMessage = !isFinal;
+    const extendedLength =
+      extendedLengthBytes === 8
+        ? Number(bytes.readBigUInt64BE(2))
+        : bytes.readUIntBE(2, extendedLengthBytes || 1);
     return {
       opcode,
       isFinal,
-      bytes: wide === 0 ? short : told,
+      bytes: extendedLengthBytes === 0 ? shortLength : extendedLength,
       mask: Buffer.from(bytes.subarray(length - maskBytes, length)),
       length,
     };
@@ -96,7 +106,7 @@ export class FrameReader {
     const opcode = first & 0xf;
     const reserved = first & reservedBits;
     if (reserved !== 0) throw new FrameError(`unexpected reserved bits 0x${reserved.toString(16)}`);
-    if (controls.has(opcode)) {
+    if (controlKinds.has(opcode)) {
       if ((second & ~maskBit) > controlBytesMax) {
         throw new FrameError('control frame length > 125');
       }
@@ -113,9 +123,9 @@ export class FrameReader {
 }
 
 /** Unmasks in place. `payloadOffset` is the position of `bytes` within the payload. */
-function unmask(bytes: Buffer, mask: Buffer, at: number): Buffer {
+function unmask(bytes: Buffer, mask: Buffer, payloadOffset: number): Buffer {
   for (let i = 0; i < bytes.length; i += 1) {
-    bytes[i] = (bytes[i] as number) ^ (mask[(at + i) % maskBytes] as number);
+    bytes[i] = (bytes[i] as number) ^ (mask[(payloadOffset + i) % maskBytes] as number);
   }
   return bytes;
 }
@@ -123,11 +133,11 @@ function unmask(bytes: Buffer, mask: Buffer, at: number): Buffer {
 /** Encodes an unfragmented frame. */
 export function writeFrame(kind: 'text' | 'close' | 'pong', payload: Buffer): Buffer {
   const { length } = payload;
-  const wide = length < 126 ? 0 : length < 2 ** 16 ? 2 : 8;
-  const head = Buffer.alloc(2 + wide);
-  head[0] = finalBit | opcodes[kind];
-  head[1] = wide === 0 ? length : wide === 2 ? 126 : 127;
-  if (wide === 2) head.writeUInt16BE(length, 2);
-  if (wide === 8) head.writeBigUInt64BE(BigInt(length), 2);
-  return Buffer.concat([head, payload]);
+  const extendedLengthBytes = length < 126 ? 0 : length < 2 ** 16 ? 2 : 8;
+  const header = Buffer.alloc(2 + extendedLengthBytes);
+  header[0] = finalBit | opcodes[kind];
+  header[1] = extendedLengthBytes === 0 ? length : extendedLengthBytes === 2 ? 126 : 127;
+  if (extendedLengthBytes === 2) header.writeUInt16BE(length, 2);
+  if (extendedLengthBytes === 8) header.writeBigUInt64BE(BigInt(length), 2);
+  return Buffer.concat([header, payload]);
 }

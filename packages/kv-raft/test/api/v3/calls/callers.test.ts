@@ -15,38 +15,45 @@ it('delays calls and streams only for tokens that are ahead of the applied index
   auth.grantRole('root', 'root');
   auth.enable();
   const tokens = new Tokens(new ManualClock());
-  const arrived: (() => void)[] = [];
+  const catchUpResolvers: (() => void)[] = [];
   const callers = new Callers(auth, tokens, {
     appliedIndex: () => 9,
-    catchUp: () => new Promise((resolve) => arrived.push(resolve)),
+    catchUp: () => new Promise((resolve) => catchUpResolvers.push(resolve)),
   });
-  const callerWith = (token: string): Caller => ({ ...anyone, metadata: { get: () => token } });
-  const seen: unknown[] = [];
+  const callerWithToken = (token: string): Caller => ({
+    ...anyone,
+    metadata: { get: () => token },
+  });
+  const received: unknown[] = [];
   const admission = new Admission({ backend: idleBackend, callers }, new ManualClock(), 1_000);
   const put = (request: object, _bytes: Uint8Array, caller: Caller): object => {
-    seen.push([request, callers.askerOf(caller).name]);
+    received.push([request, callers.askerOf(caller).name]);
     return {};
   };
   const keepAlive = (_client: object, caller: Caller) => ({
-    take: (request: object) => seen.push([request, callers.askerOf(caller).name]),
+    take: (request: object) => received.push([request, callers.askerOf(caller).name]),
   });
-  const ask = (caller: Caller): unknown =>
+  const call = (caller: Caller): unknown =>
     admission.call('put', put, { key: 'a' }, Buffer.alloc(0), caller);
-  const client = { send: () => true, end: () => undefined, fail: (why: unknown) => seen.push(why) };
+  const client = {
+    send: () => true,
+    end: () => undefined,
+    fail: (error: unknown) => received.push(error),
+  };
 
-  const answer = ask(callerWith('t.10'));
-  admission.open('leaseKeepAlive', keepAlive, client, callerWith('t.10')).take({ id: 7n });
-  expect(() => ask(callerWith('old.9'))).toThrow('invalid auth token');
-  expect(seen).toEqual([]);
+  const response = call(callerWithToken('t.10'));
+  admission.open('leaseKeepAlive', keepAlive, client, callerWithToken('t.10')).take({ id: 7n });
+  expect(() => call(callerWithToken('old.9'))).toThrow('invalid auth token');
+  expect(received).toEqual([]);
   tokens.add('t.10', 'root');
-  const gone = callerWith('t.11');
-  const left = ask(gone);
-  gone.onCancel?.();
-  for (const tell of arrived) tell();
-  await answer;
-  await expect(left).rejects.toThrow('request canceled');
+  const cancelingCaller = callerWithToken('t.11');
+  const canceledCall = call(cancelingCaller);
+  cancelingCaller.onCancel?.();
+  for (const resolve of catchUpResolvers) resolve();
+  await response;
+  await expect(canceledCall).rejects.toThrow('request canceled');
 
-  expect(seen).toEqual([
+  expect(received).toEqual([
     [{ key: 'a' }, 'root'],
     [{ id: 7n }, 'root'],
   ]);

@@ -8,13 +8,13 @@ import type { Failover } from '../../../../src/config/failover.js';
 import { anyone } from '../../../support/anyone.js';
 import { idleBackend } from '../../../support/served-backend.js';
 
-const asking: Caller = {
+const leaderRequiringCaller: Caller = {
   ...anyone,
   metadata: { get: (name) => (name === 'hasleader' ? 'true' : undefined) },
 };
 
 /** Offers one unary call and one stream, on a member that has a leader until `loseLeader` is called. */
-function guarded(failover: Failover) {
+function createFixture(failover: Failover) {
   const clock = new ManualClock();
   let lostAt: number | undefined;
   const backend = {
@@ -59,61 +59,61 @@ const noLeader = { code: 14, message: 'etcdserver: no leader' };
 
 describe("with etcd's failover", () => {
   it('rejects only the calls that require a leader, as soon as there is none', () => {
-    const { ask, open, lose } = guarded('etcd');
+    const { ask: call, open, lose: loseLeader } = createFixture('etcd');
 
-    expect(ask(asking)).toEqual({ count: 1 });
-    lose();
+    expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
+    loseLeader();
 
-    expect(() => ask(asking)).toThrow(expect.objectContaining(noLeader));
-    expect(() => open(asking)).toThrow(expect.objectContaining(noLeader));
-    expect(ask(anyone)).toEqual({ count: 1 });
+    expect(() => call(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
+    expect(() => open(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
+    expect(call(anyone)).toEqual({ count: 1 });
     expect(open(anyone)).toBeDefined();
   });
 
   it('ends a stream that requires a leader after three election timeouts without one', async () => {
-    const { clock, closed, errors, lose, open } = guarded('etcd');
-    open(asking);
+    const { clock, closed, errors, lose: loseLeader, open } = createFixture('etcd');
+    open(leaderRequiringCaller);
     open(anyone);
 
-    lose();
+    loseLeader();
     await clock.advance(2_999);
-    const early = errors.length;
+    const errorsBeforeDeadline = errors.length;
     await clock.advance(1);
 
-    expect(early).toBe(0);
+    expect(errorsBeforeDeadline).toBe(0);
     expect(errors).toEqual([expect.objectContaining(noLeader)]);
     expect(closed).toEqual(['watch']);
   });
 
   it('does not fail a stream if a leader returns in time, or if the stream has already ended', async () => {
-    const { clock, errors, find, lose, open } = guarded('etcd');
-    open(asking);
-    open(asking).closed?.();
-    open(asking).take({});
+    const { clock, errors, find: regainLeader, lose: loseLeader, open } = createFixture('etcd');
+    open(leaderRequiringCaller);
+    open(leaderRequiringCaller).closed?.();
+    open(leaderRequiringCaller).take({});
 
-    lose();
+    loseLeader();
     await clock.advance(2_500);
-    find();
+    regainLeader();
     await clock.advance(1_000);
-    lose();
+    loseLeader();
     await clock.advance(2_400);
-    const whileOpen = errors.length;
+    const errorsAfterBriefOutages = errors.length;
     await clock.advance(1_000);
 
-    expect(whileOpen).toBe(0);
+    expect(errorsAfterBriefOutages).toBe(0);
     expect(errors).toHaveLength(1);
   });
 });
 
 it('with quick failover, rejects calls only after a long outage, and leaves streams open', async () => {
-  const { ask, clock, errors, lose, open } = guarded('quick');
-  open(asking);
+  const { ask: call, clock, errors, lose: loseLeader, open } = createFixture('quick');
+  open(leaderRequiringCaller);
 
-  lose();
+  loseLeader();
   await clock.advance(3_000);
-  expect(ask(asking)).toEqual({ count: 1 });
+  expect(call(leaderRequiringCaller)).toEqual({ count: 1 });
   await clock.advance(1);
 
-  expect(() => ask(asking)).toThrow(expect.objectContaining(noLeader));
+  expect(() => call(leaderRequiringCaller)).toThrow(expect.objectContaining(noLeader));
   expect(errors).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { keepAliveCall } from '../../../../src/api/v3/calls/lease-calls.js';
 import { anyone } from '../../../support/anyone.js';
 
-type Parts = Parameters<typeof keepAliveCall>;
+type KeepAliveArgs = Parameters<typeof keepAliveCall>;
 
 it('reports a revision from before the renewal, at which the lease still existed', async () => {
   const store = { revision: 7 };
@@ -14,16 +14,16 @@ it('reports a revision from before the renewal, at which the lease still existed
   };
   // A revocation is applied together with the renewal.
   const renew = (): Promise<number> => Promise.resolve(60).finally(() => (store.revision = 8));
-  const keeper: unknown = { join: () => () => undefined, renew };
+  const leaseManager: unknown = { join: () => () => undefined, renew };
 
-  const answer = await new Promise((resolve, reject) => {
+  const result = await new Promise((resolve, reject) => {
     const send = (response: unknown): boolean => {
       resolve(response);
       return true;
     };
-    const open = keepAliveCall(member as Parts[0], keeper as Parts[1]);
+    const open = keepAliveCall(member as KeepAliveArgs[0], leaseManager as KeepAliveArgs[1]);
     open({ send, end: () => undefined, fail: reject }, anyone).take({ id: 1n });
   });
 
-  expect(answer).toEqual({ header: { revision: 7 }, id: 1n, ttl: 60 });
+  expect(result).toEqual({ header: { revision: 7 }, id: 1n, ttl: 60 });
 });

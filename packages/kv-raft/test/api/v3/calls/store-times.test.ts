@@ -9,17 +9,17 @@ it('counts every slow request, and logs at most one line per second', async () =
   const log = new RecordingLog();
   const times = new StoreTimes(clock, 100);
   times.onSlow = logOfSlow(log, clock);
-  const begin = clock.now();
-  const done = { ok: true, response: undefined } as const;
+  const startedAt = clock.now();
+  const success = { ok: true, response: undefined } as const;
 
   await clock.advance(100);
-  times.applied(commandType.put, done, begin);
+  times.applied(commandType.put, success, startedAt);
   await clock.advance(1);
-  times.applied(commandType.put, done, begin);
-  times.ranged(true, begin, clock.now());
-  times.transacted(begin);
+  times.applied(commandType.put, success, startedAt);
+  times.ranged(true, startedAt, clock.now());
+  times.transacted(startedAt);
   await clock.advance(1_000);
-  times.transacted(begin);
+  times.transacted(startedAt);
 
   expect(times.render()).toContain('etcd_server_slow_apply_total 4');
   expect(log.lines).toMatchObject([

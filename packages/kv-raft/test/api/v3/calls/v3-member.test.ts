@@ -25,10 +25,10 @@ it('retries a write with its original bytes, even if the caller has reused the b
   const member = new V3Member(backend as unknown as Backend, machine, clock);
   const bytes = putRequest.encode({ key: 'mine' });
 
-  const answer = member.write(commandType.put, bytes, anyone);
+  const response = member.write(commandType.put, bytes, anyone);
   bytes.set(putRequest.encode({ key: 'next' }));
   await clock.advance(50);
 
-  await expect(answer).resolves.toMatchObject({ header: { revision: 2 } });
+  await expect(response).resolves.toMatchObject({ header: { revision: 2 } });
   expect(proposed).toEqual(['mine', 'mine']);
 });

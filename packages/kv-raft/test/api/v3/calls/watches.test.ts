@@ -12,9 +12,9 @@ import type { Backend, Member } from '../../../../src/member/backend.js';
 import { idleBackend } from '../../../support/served-backend.js';
 import { anyone } from '../../../support/anyone.js';
 
-const zeros = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false, watchId: 0 };
+const createDefaults = { rangeEnd: '', startRevision: 0, filters: [], prevKv: false, watchId: 0 };
 
-class Reader implements Client<WatchResponse> {
+class FakeClient implements Client<WatchResponse> {
   readonly told: Sparse<WatchResponse>[] = [];
   readonly errors: unknown[] = [];
   takesMore = true;
@@ -31,132 +31,152 @@ class Reader implements Client<WatchResponse> {
 }
 
 /** Opens a watch stream on a member of a cluster of `size`, with or without a leader. */
-function watched(size: number, leaderId: string | undefined, failover: Failover = 'quick') {
+function createFixture(size: number, leaderId: string | undefined, failover: Failover = 'quick') {
   const clock = new ManualClock();
-  const begin = clock.now();
+  const startedAt = clock.now();
   const defer = (run: () => void): void => void setImmediate(run);
   const machine = new V3Machine({ clock, defer });
-  const one: Member = { id: 'a1', name: 'a', peerUrls: [], clientUrls: [] };
+  const member: Member = { id: 'a1', name: 'a', peerUrls: [], clientUrls: [] };
   const backend: Backend = {
     ...idleBackend,
     failover,
     get raft() {
-      const leaderlessMs = leaderId === undefined ? clock.now() - begin : 0;
+      const leaderlessMs = leaderId === undefined ? clock.now() - startedAt : 0;
       return { ...idleBackend.raft, leaderId, leaderlessMs };
     },
-    members: () => Array.from({ length: size }, () => one),
+    members: () => Array.from({ length: size }, () => member),
   };
   const watches = new Watches(new V3Member(backend, machine, clock), clock, 3_000);
-  const reader = new Reader();
-  const stream = watches.open(reader, anyone);
+  const client = new FakeClient();
+  const stream = watches.open(client, anyone);
   const watch = (
     key: string,
     progressNotify: boolean,
     startRevision = 0,
-    more: Partial<WatchCreateRequest> = {},
+    overrides: Partial<WatchCreateRequest> = {},
   ): void => {
-    const request = { ...zeros, key, progressNotify, startRevision, fragment: false };
-    const createRequest = { ...request, ...more };
+    const request = { ...createDefaults, key, progressNotify, startRevision, fragment: false };
+    const createRequest = { ...request, ...overrides };
     stream.take({ createRequest, cancelRequest: undefined, progressRequest: undefined });
   };
-  const askProgress = (): void =>
+  const requestProgress = (): void =>
     stream.take({ createRequest: undefined, cancelRequest: undefined, progressRequest: {} });
-  return { clock, machine, reader, stream, watch, watches, askProgress };
+  return { clock, machine, reader: client, stream, watch, watches, askProgress: requestProgress };
 }
 
 describe('a watch stream', () => {
   it('ends with a retryable error after three election timeouts without a leader', async () => {
-    const { clock, reader, watch, watches } = watched(3, undefined);
+    const { clock, reader: client, watch, watches } = createFixture(3, undefined);
     watch('a', false);
-    const waiting: unknown[] = [];
-    watches.join({ fail: (error) => waiting.push(error) });
+    const waiterErrors: unknown[] = [];
+    watches.join({ fail: (error) => waiterErrors.push(error) });
     watches.join({ fail: () => expect.fail('the waiter was unregistered') })();
 
     await clock.advance(3_000);
-    const before = reader.errors.length;
+    const errorsBeforeDeadline = client.errors.length;
     await clock.advance(1_000);
 
-    expect(before).toBe(0);
-    expect(reader.errors).toMatchObject([{ code: 14, message: 'etcdserver: lost the leader' }]);
-    expect(waiting).toEqual(reader.errors);
+    expect(errorsBeforeDeadline).toBe(0);
+    expect(client.errors).toMatchObject([{ code: 14, message: 'etcdserver: lost the leader' }]);
+    expect(waiterErrors).toEqual(client.errors);
   });
 
   it('ends at once if it is opened while the member is stopping', async () => {
-    const { reader, watches } = watched(1, 'a1');
+    const { reader: client, watches } = createFixture(1, 'a1');
     watches.close();
-    watches.open(reader, anyone);
-    watches.join(reader);
+    watches.open(client, anyone);
+    watches.join(client);
     await Promise.resolve();
 
-    expect(reader.errors.map(String)).toEqual(
+    expect(client.errors.map(String)).toEqual(
       Array(3).fill('GrpcError: etcdserver: server stopped'),
     );
     expect(watches.figures.streams).toBe(0);
   });
 
   it("stays open on a single member, with a leader, or with etcd's failover", async () => {
-    const alone = watched(1, undefined);
-    const led = watched(3, 'b2');
-    const asWithEtcd = watched(3, undefined, 'etcd');
+    const singleMember = createFixture(1, undefined);
+    const withLeader = createFixture(3, 'b2');
+    const withEtcdFailover = createFixture(3, undefined, 'etcd');
 
-    await alone.clock.advance(10_000);
-    await led.clock.advance(10_000);
-    await asWithEtcd.clock.advance(10_000);
+    await singleMember.clock.advance(10_000);
+    await withLeader.clock.advance(10_000);
+    await withEtcdFailover.clock.advance(10_000);
 
-    const all = [alone, led, asWithEtcd].flatMap(({ reader }) => reader.errors);
-    expect(all).toEqual([]);
+    const errors = [singleMember, withLeader, withEtcdFailover].flatMap(
+      ({ reader: client }) => client.errors,
+    );
+    expect(errors).toEqual([]);
   });
 
   it('sends progress notifications only to idle watches that requested them', async () => {
-    const { clock, machine, reader, watch } = watched(1, 'a1');
-    const put = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false, value: '' };
+    const { clock, machine, reader: client, watch } = createFixture(1, 'a1');
+    const putDefaults = {
+      lease: 0n,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
+      value: '',
+    };
     watch('busy', true);
     watch('silent', false);
     watch('quiet', true);
-    machine.store.put({ ...put, key: 'busy' });
-    reader.told.length = 0;
+    machine.store.put({ ...putDefaults, key: 'busy' });
+    client.told.length = 0;
 
     await clock.advance(10 * 60 * 1_000);
 
-    expect(reader.told).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
+    expect(client.told).toMatchObject([{ watchId: 2, header: { revision: 2 } }]);
   });
 
   it('sends no progress for a future start revision until the store reaches it', async () => {
-    const { clock, machine, reader, watch, askProgress } = watched(1, 'a1');
-    const put = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false, value: '' };
+    const {
+      clock,
+      machine,
+      reader: client,
+      watch,
+      askProgress: requestProgress,
+    } = createFixture(1, 'a1');
+    const putDefaults = {
+      lease: 0n,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
+      value: '',
+    };
     watch('quiet', true, 2);
-    reader.told.length = 0;
+    client.told.length = 0;
 
-    askProgress();
+    requestProgress();
     await clock.advance(20 * 60 * 1_000);
-    const before = [...reader.told];
-    machine.store.put({ ...put, key: 'other' });
-    askProgress();
+    const earlyResponses = [...client.told];
+    machine.store.put({ ...putDefaults, key: 'other' });
+    requestProgress();
     await clock.advance(10 * 60 * 1_000);
 
-    expect(before).toEqual([]);
+    expect(earlyResponses).toEqual([]);
     const header = { revision: 2 };
-    expect(reader.told).toMatchObject([
+    expect(client.told).toMatchObject([
       { watchId: -1, header },
       { watchId: 0, header },
     ]);
   });
 
   it('counts the events that are queued by backpressure', () => {
-    const { machine, reader, stream, watch, watches } = watched(1, 'a1');
+    const { machine, reader: client, stream, watch, watches } = createFixture(1, 'a1');
     watch('a', false, 0, { rangeEnd: 'z', fragment: true });
-    const zero = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
+    const putDefaults = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
     const value = 'x'.repeat(1_500_000);
-    const success = ['a', 'b', 'c'].map((key) => ({ requestPut: { ...zero, key, value } }));
-    const seen = (): readonly number[] => [watches.figures.pendingEvents, reader.told.length];
+    const success = ['a', 'b', 'c'].map((key) => ({ requestPut: { ...putDefaults, key, value } }));
+    const counts = (): readonly number[] => [watches.figures.pendingEvents, client.told.length];
 
-    reader.takesMore = false;
+    client.takesMore = false;
     machine.store.txn({ compare: [], success, failure: [] });
-    const blocked = seen();
-    reader.takesMore = true;
+    const countsWhileBlocked = counts();
+    client.takesMore = true;
     stream.goOn();
 
-    expect([blocked, seen()]).toEqual([
+    expect([countsWhileBlocked, counts()]).toEqual([
       [2, 2],
       [0, 4],
     ]);

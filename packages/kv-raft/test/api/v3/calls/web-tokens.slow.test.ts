@@ -24,81 +24,91 @@ import { startSingleMember } from '../../../support/member.js';
 import { etcdFound, startEtcd } from '../../../support/programs.js';
 import { V3Client } from '../../../support/v3-client.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-jwt-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'corral-jwt-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-function write(name: string, content: string | Buffer): string {
-  const path = join(folder, name);
+function writeFixture(name: string, content: string | Buffer): string {
+  const path = join(dir, name);
   writeFileSync(path, content);
   return path;
 }
 
 /** Writes a key pair to files. Returns the --auth-token options for both keys, and for the public key only. */
-function keysOf(name: string, { publicKey, privateKey }: KeyPairKeyObjectResult) {
-  const open = `pub-key=${write(`${name}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))}`;
-  const own = privateKey.export({ type: 'pkcs8', format: 'pem' });
-  return { both: `${open},priv-key=${write(`${name}.key`, own)}`, open };
+function writeKeyPair(name: string, { publicKey, privateKey }: KeyPairKeyObjectResult) {
+  const publicOnly = `pub-key=${writeFixture(`${name}.pub`, publicKey.export({ type: 'spki', format: 'pem' }))}`;
+  const privatePem = privateKey.export({ type: 'pkcs8', format: 'pem' });
+  return {
+    both: `${publicOnly},priv-key=${writeFixture(`${name}.key`, privatePem)}`,
+    open: publicOnly,
+  };
 }
 
-const rsa = keysOf('rsa', generateKeyPairSync('rsa', { modulusLength: 2048 }));
-const otherRsa = keysOf('other', generateKeyPairSync('rsa', { modulusLength: 2048 }));
-const curve = (namedCurve: string) => keysOf(namedCurve, generateKeyPairSync('ec', { namedCurve }));
-const curves = { ES256: curve('P-256'), ES384: curve('P-384'), ES512: curve('P-521') };
-const edwards = keysOf('ed', generateKeyPairSync('ed25519'));
+const rsa = writeKeyPair('rsa', generateKeyPairSync('rsa', { modulusLength: 2048 }));
+const otherRsa = writeKeyPair('other', generateKeyPairSync('rsa', { modulusLength: 2048 }));
+const writeEcKeyPair = (namedCurve: string) =>
+  writeKeyPair(namedCurve, generateKeyPairSync('ec', { namedCurve }));
+const curves = {
+  ES256: writeEcKeyPair('P-256'),
+  ES384: writeEcKeyPair('P-384'),
+  ES512: writeEcKeyPair('P-521'),
+};
+const ed25519Keys = writeKeyPair('ed', generateKeyPairSync('ed25519'));
 const secret = randomBytes(32);
-const shared = `priv-key=${write('secret', secret)}`;
+const hmacKeyOption = `priv-key=${writeFixture('secret', secret)}`;
 
-function optionsFor(method: string): string {
-  if (method.startsWith('HS')) return shared;
-  if (method === 'EdDSA') return edwards.both;
+function keyOptions(method: string): string {
+  if (method.startsWith('HS')) return hmacKeyOption;
+  if (method === 'EdDSA') return ed25519Keys.both;
   return method.startsWith('ES') ? curves[method as keyof typeof curves].both : rsa.both;
 }
 
-function tokensOf(words: string, clock = new ManualClock()): WebTokens {
-  return new WebTokens(readAuthToken(`jwt,${words}`)!, clock);
+function createTokens(options: string, clock = new ManualClock()): WebTokens {
+  return new WebTokens(readAuthToken(`jwt,${options}`)!, clock);
 }
 
 const ann = { name: 'ann', revision: 7 };
 
 describe.each(signMethods)('a token signed with %s', (method) => {
-  const words = `sign-method=${method},${optionsFor(method)},ttl=10m`;
+  const options = `sign-method=${method},${keyOptions(method)},ttl=10m`;
 
   it('is accepted only with the right key, and only until it expires', async () => {
     const clock = new ManualClock();
-    const [one, other] = [tokensOf(words, clock), tokensOf(words, clock)];
-    const strangerKeys = method.startsWith('HS') ? `priv-key=${write('s2', 'x')}` : otherRsa.both;
-    const strangerMethod = method.startsWith('E') ? 'RS256' : method;
-    const stranger = tokensOf(`sign-method=${strangerMethod},${strangerKeys}`, clock);
+    const [issuer, verifier] = [createTokens(options, clock), createTokens(options, clock)];
+    const foreignKeys = method.startsWith('HS')
+      ? `priv-key=${writeFixture('s2', 'x')}`
+      : otherRsa.both;
+    const foreignMethod = method.startsWith('E') ? 'RS256' : method;
+    const foreignVerifier = createTokens(`sign-method=${foreignMethod},${foreignKeys}`, clock);
 
-    const token = one.issue(ann);
+    const token = issuer.issue(ann);
 
-    expect(other.read(token)).toEqual(ann);
-    expect(stranger.read(token)).toBeUndefined();
-    const [head, claims, signature] = token.split('.');
-    const [, forged] = one.issue({ name: 'root', revision: 7 }).split('.');
-    expect(other.read(`${head}.${forged}.${signature}`)).toBeUndefined();
-    expect(other.read(`${head}.${claims}.`)).toBeUndefined();
+    expect(verifier.read(token)).toEqual(ann);
+    expect(foreignVerifier.read(token)).toBeUndefined();
+    const [header, claims, signature] = token.split('.');
+    const [, forgedClaims] = issuer.issue({ name: 'root', revision: 7 }).split('.');
+    expect(verifier.read(`${header}.${forgedClaims}.${signature}`)).toBeUndefined();
+    expect(verifier.read(`${header}.${claims}.`)).toBeUndefined();
     await clock.advance(600_000);
-    expect(other.read(token)).toBeUndefined();
+    expect(verifier.read(token)).toBeUndefined();
   });
 });
 
 it('rejects unsigned, malformed and algorithm-confusion tokens', () => {
-  const tokens = tokensOf(`sign-method=RS256,${rsa.both}`);
+  const tokens = createTokens(`sign-method=RS256,${rsa.both}`);
   const encode = (value: object): string =>
     Buffer.from(JSON.stringify(value)).toString('base64url');
   const claims = encode({ username: 'root', revision: 7 });
-  const none = `${encode({ alg: 'none', typ: 'JWT' })}.${claims}.`;
+  const unsignedToken = `${encode({ alg: 'none', typ: 'JWT' })}.${claims}.`;
   const text = `${encode({ alg: 'HS256', typ: 'JWT' })}.${claims}`;
-  const mixed = `${text}.${createHmac('sha256', rsa.open).update(text).digest('base64url')}`;
+  const algorithmConfusionToken = `${text}.${createHmac('sha256', rsa.open).update(text).digest('base64url')}`;
 
-  for (const token of [none, mixed, '', 'a.b', 'a.b.c', 'letters.12']) {
+  for (const token of [unsignedToken, algorithmConfusionToken, '', 'a.b', 'a.b.c', 'letters.12']) {
     expect(tokens.read(token)).toBeUndefined();
   }
 });
 
 it('catches up with the log if a token has a newer auth revision', async () => {
-  const webTokens = tokensOf(`sign-method=HS256,${shared}`);
+  const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`);
   const auth = new AuthStore();
   auth.addUser({ name: 'root', password: '', noPassword: true });
   auth.grantRole('root', 'root');
@@ -110,15 +120,15 @@ it('catches up with the log if a token has a newer auth revision', async () => {
   };
   const log = { appliedIndex: () => 0, catchUp };
   const callers = new Callers(auth, new Tokens(new ManualClock()), log, webTokens);
-  const callerAt = (at: number): Caller => {
-    const token = webTokens.issue({ name: 'ann', revision: at });
+  const callerWithRevision = (tokenRevision: number): Caller => {
+    const token = webTokens.issue({ name: 'ann', revision: tokenRevision });
     return { ...anyone, metadata: { get: () => token } };
   };
 
-  expect(callers.tokenOnItsWay(callerAt(revision))).toBeUndefined();
-  const late = callerAt(revision + 1);
-  await callers.tokenOnItsWay(late);
-  expect([callers.askerOf(late), auth.revision]).toEqual([
+  expect(callers.tokenOnItsWay(callerWithRevision(revision))).toBeUndefined();
+  const newerCaller = callerWithRevision(revision + 1);
+  await callers.tokenOnItsWay(newerCaller);
+  expect([callers.askerOf(newerCaller), auth.revision]).toEqual([
     { name: 'ann', revision: revision + 1 },
     revision + 1,
   ]);
@@ -135,7 +145,7 @@ it('issues no token if the password changes during verification', async () => {
   hasher.hold();
   const member = { machine, header: () => ({}), catchUp: () => Promise.resolve() };
   const passwords = new Passwords(hasher, () => auth.revision);
-  const webTokens = tokensOf(`sign-method=HS256,${shared}`, clock);
+  const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`, clock);
   const calls = authCalls(member as unknown as V3Member, passwords, webTokens);
 
   const login = calls.authenticate({ name: 'root', password: 'old' }, new Uint8Array(0), anyone);
@@ -147,7 +157,7 @@ it('issues no token if the password changes during verification', async () => {
 });
 
 it('keeps renewing leases on a stream after auth changes, using current permissions', async () => {
-  const jwt = `--auth-token=jwt,sign-method=HS256,${shared}`;
+  const jwt = `--auth-token=jwt,sign-method=HS256,${hmacKeyOption}`;
   await using member = await startSingleMember(['--enable-v2', '--bcrypt-cost=4', jwt], etcd);
   using client = new V3Client(member.url);
   for (const name of ['root', 'ann']) await client.call('userAdd', { name, password: 'pw' });
@@ -183,17 +193,17 @@ it('keeps a stream authenticated after its token expires', async () => {
   auth.grantRole('root', 'root');
   auth.enable();
   const { revision } = auth;
-  const webTokens = tokensOf(`sign-method=HS256,${shared}`, clock);
+  const webTokens = createTokens(`sign-method=HS256,${hmacKeyOption}`, clock);
   const log = { appliedIndex: () => 0, catchUp: () => Promise.resolve() };
   const callers = new Callers(auth, new Tokens(clock), log, webTokens);
   const token = webTokens.issue({ name: 'root', revision });
   const caller = { ...anyone, metadata: { get: () => token } };
-  const askerNow = callers.askersOf(caller);
+  const authenticate = callers.askersOf(caller);
 
-  const first = askerNow();
+  const first = authenticate();
   await clock.advance(600_000);
 
-  expect([first, askerNow()]).toEqual([
+  expect([first, authenticate()]).toEqual([
     { name: 'root', revision },
     { name: 'root', revision },
   ]);
@@ -201,27 +211,27 @@ it('keeps a stream authenticated after its token expires', async () => {
 });
 
 it('verifies tokens but cannot issue them with only a public key', () => {
-  const token = tokensOf(`sign-method=RS256,${rsa.both}`).issue(ann);
-  const checking = tokensOf(`sign-method=RS256,${rsa.open}`);
+  const token = createTokens(`sign-method=RS256,${rsa.both}`).issue(ann);
+  const verifyOnly = createTokens(`sign-method=RS256,${rsa.open}`);
 
-  expect(checking.read(token)).toEqual(ann);
-  expect(() => checking.issue(ann)).toThrow('token signing attempted with verify-only key');
+  expect(verifyOnly.read(token)).toEqual(ann);
+  expect(() => verifyOnly.issue(ann)).toThrow('token signing attempted with verify-only key');
 });
 
 it.each([
   ['nonsense', 'unknown token type "nonsense"'],
   ['jwt', 'unknown sign-method ""'],
-  [`jwt,${shared},sign-method=HS265`, 'unknown sign-method "HS265". Use HS256'],
+  [`jwt,${hmacKeyOption},sign-method=HS265`, 'unknown sign-method "HS265". Use HS256'],
   ['jwt,sign-method=RS256', 'the key is missing. Specify it with priv-key=FILE'],
   [`jwt,sign-method=HS256,${rsa.open}`, 'the key is missing'],
   ['jwt,sign-method=RS256,priv-key=,pub-key=', 'the key is missing'],
-  [`jwt,sign-method=HS256,priv-key=${write('empty', '')}`, 'is empty, so anyone could sign'],
+  [`jwt,sign-method=HS256,priv-key=${writeFixture('empty', '')}`, 'is empty, so anyone could sign'],
   [`jwt,sign-method=RS256,${rsa.both},ttl=x`, 'ttl "x" is not a duration'],
   [`jwt,sign-method=RS256,${rsa.both},bad`, '"bad" is not NAME=VALUE'],
   ['jwt,sign-method=RS256,priv-key=/none', 'cannot read a key from priv-key=/none: ENOENT'],
-  [`jwt,sign-method=RS256,${shared}`, 'cannot read a key from priv-key='],
+  [`jwt,sign-method=RS256,${hmacKeyOption}`, 'cannot read a key from priv-key='],
   [
-    `jwt,sign-method=HS256,priv-key=${write('large', Buffer.alloc(2 ** 20 + 1))}`,
+    `jwt,sign-method=HS256,priv-key=${writeFixture('large', Buffer.alloc(2 ** 20 + 1))}`,
     'large: larger than the limit of 1 MiB',
   ],
   [`jwt,sign-method=EdDSA,${rsa.both}`, 'sign-method=EdDSA needs an Ed25519 key'],
@@ -230,14 +240,14 @@ it.each([
     `jwt,sign-method=RS256,${rsa.both.replace(/,.*/, '')},${otherRsa.both.replace(/.*,/, '')}`,
     'match',
   ],
-])('fails to start with --auth-token=%s', (text, why) => {
+])('fails to start with --auth-token=%s', (text, message) => {
   const start = (): unknown => new WebTokens(readAuthToken(text)!, new ManualClock());
 
-  expect(start).toThrow(why);
+  expect(start).toThrow(message);
 });
 
 it('reports unusable keys with the code E_AUTH_TOKEN_KEY', () => {
-  const start = (): unknown => tokensOf('sign-method=RS256,priv-key=/none');
+  const start = (): unknown => createTokens('sign-method=RS256,priv-key=/none');
 
   expect(start).toThrow(expect.objectContaining({ code: 'E_AUTH_TOKEN_KEY' }));
 });
@@ -246,27 +256,32 @@ describe.runIf(etcdFound)('a real etcd with the same keys', () => {
   it.each(['RS256', 'PS512', 'ES256', 'ES512', 'HS384'])(
     "accepts Corral's %s tokens, and Corral accepts etcd's",
     async (method) => {
-      const words = ['--auth-token', `jwt,sign-method=${method},${optionsFor(method)}`];
-      await using real = await startEtcd(words);
-      await using own = await startSingleMember(['--enable-v2', '--bcrypt-cost=4', ...words], etcd);
-      using theirs = new V3Client(real.url);
-      using ours = new V3Client(own.url);
-      const given: string[] = [];
-      for (const client of [theirs, ours]) {
+      const args = ['--auth-token', `jwt,sign-method=${method},${keyOptions(method)}`];
+      await using realEtcd = await startEtcd(args);
+      await using member = await startSingleMember(
+        ['--enable-v2', '--bcrypt-cost=4', ...args],
+        etcd,
+      );
+      using etcdClient = new V3Client(realEtcd.url);
+      using corralClient = new V3Client(member.url);
+      const issuedTokens: string[] = [];
+      for (const client of [etcdClient, corralClient]) {
         await client.call('userAdd', { name: 'root', password: 'pw' });
         await client.call('userGrantRole', { user: 'root', role: 'root' });
         await client.call('authEnable', {});
-        given.push((await client.call('authenticate', { name: 'root', password: 'pw' })).token);
+        issuedTokens.push(
+          (await client.call('authenticate', { name: 'root', password: 'pw' })).token,
+        );
       }
 
-      for (const client of [theirs, ours]) {
-        for (const token of given) {
+      for (const client of [etcdClient, corralClient]) {
+        for (const token of issuedTokens) {
           const { header } = await client.call('put', { key: 'a' }, { token });
           expect(header?.revision).toBeGreaterThan(1);
         }
-        await client.call('userAdd', { name: 'ann', password: 'x' }, { token: given[0]! });
-        const late = client.call('put', { key: 'a' }, { token: given[0]! });
-        await expect(late).rejects.toThrow('etcdserver: revision of auth store is old');
+        await client.call('userAdd', { name: 'ann', password: 'x' }, { token: issuedTokens[0]! });
+        const stalePut = client.call('put', { key: 'a' }, { token: issuedTokens[0]! });
+        await expect(stalePut).rejects.toThrow('etcdserver: revision of auth store is old');
       }
     },
   );

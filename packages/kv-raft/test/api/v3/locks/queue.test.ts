@@ -13,52 +13,52 @@ import { anyone } from '../../../support/anyone.js';
 import { cluster } from '../../../support/test-cluster.js';
 
 /** Starts the lock service of a single member. */
-async function lockService() {
+async function startLockService() {
   const machines: V3Machine[] = [];
-  const members = cluster(['a1'], {
+  const testCluster = cluster(['a1'], {
     makeV3: (_id, clock) => {
       const machine = new V3Machine({ clock, defer: (run) => void setImmediate(run) });
       machines.push(machine);
       return machine;
     },
   });
-  const { server } = await members.leader();
+  const { server } = await testCluster.leader();
   const { store } = machines[0]!;
-  const member = new V3Member(server.backend, machines[0]!, members.clock);
-  const watches = new Watches(member, members.clock, 3_000);
+  const member = new V3Member(server.backend, machines[0]!, testCluster.clock);
+  const watches = new Watches(member, testCluster.clock, 3_000);
   onTestFinished(() => watches.close());
   const leases = leaseCalls(member, { prng: seededPrng(1), ttlMin: 2 });
-  const parts = { member, kv: kvCalls(member), leases, watches };
-  const calls = lockCalls(parts, new Queue(parts));
+  const dependencies = { member, kv: kvCalls(member), leases, watches };
+  const calls = lockCalls(dependencies, new Queue(dependencies));
   /** Resolves to the response or the error. */
-  const ask = (lease: bigint, caller: Caller) => {
-    const asked = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);
-    return members.outcome(asked.catch((error: unknown) => error));
+  const requestLock = (lease: bigint, caller: Caller) => {
+    const pending = calls.lock({ name: 'l', lease }, Buffer.alloc(0), caller);
+    return testCluster.outcome(pending.catch((error: unknown) => error));
   };
-  return { store, ask };
+  return { store, ask: requestLock };
 }
 
 it('leaves no lock behind if the client cancels before its key is written', async () => {
-  const { store, ask } = await lockService();
+  const { store, ask: requestLock } = await startLockService();
   const caller = { ...anyone };
 
-  const asked = ask(0n, caller);
+  const pending = requestLock(0n, caller);
   caller.onCancel?.();
 
-  expect(await asked).toMatchObject({ code: 1, message: 'etcdserver: request canceled' });
+  expect(await pending).toMatchObject({ code: 1, message: 'etcdserver: request canceled' });
   expect(store.revision).toBe(3);
   expect(store.leases()[0]?.keys.size).toBe(0);
 });
 
 it('keeps the lock if its holder requests it again and cancels', async () => {
-  const { store, ask } = await lockService();
-  await ask(0n, { ...anyone });
+  const { store, ask: requestLock } = await startLockService();
+  await requestLock(0n, { ...anyone });
   const [lease] = store.leases();
   const caller = { ...anyone };
 
-  const again = ask(lease!.id, caller);
+  const secondRequest = requestLock(lease!.id, caller);
   caller.onCancel?.();
-  await again;
+  await secondRequest;
 
   expect([...lease!.keys]).toEqual([`l/${lease!.id.toString(16)}`]);
 });

@@ -8,7 +8,7 @@ it('extends the leases that a new leader inherited, but not those that it grante
   const times = new LeaseTimes(clock);
   times.granted(1n, 10);
   await clock.advance(4_000);
-  const elected = clock.now();
+  const electedAt = clock.now();
   await clock.advance(100);
   times.granted(2n, 10);
   await clock.advance(200);
@@ -19,7 +19,7 @@ it('extends the leases that a new leader inherited, but not those that it grante
     keys: new Set<never>(),
   }));
 
-  times.promoted(leases, clock.now() - elected, 1_000);
+  times.promoted(leases, clock.now() - electedAt, 1_000);
 
   expect([times.left(1n), times.left(2n)]).toEqual([10_700, 9_800]);
 });

@@ -9,12 +9,12 @@ import { V3Machine } from '../../../../src/api/v3/machine/v3-machine.js';
  * Creates a machine with thousands of keys and a partly compacted history. `beforeStep` runs before
  * each deferred step.
  */
-function filled(meanwhile?: (machine: V3Machine) => void): V3Machine {
+function createMachine(beforeStep?: (machine: V3Machine) => void): V3Machine {
   const machine = new V3Machine({
     clock: new ManualClock(),
     defer: (run) =>
       void setImmediate(() => {
-        meanwhile?.(machine);
+        beforeStep?.(machine);
         run();
       }),
   });
@@ -32,24 +32,24 @@ function put({ store }: V3Machine, key: string): void {
   store.put(putRequest.decode(putRequest.encode({ key })));
 }
 
-async function fileOf(machine: V3Machine): Promise<Buffer> {
+async function exportDatabase(machine: V3Machine): Promise<Buffer> {
   const progress = { appliedIndex: 5, appliedTerm: 1 };
   const pause = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   return Buffer.concat([...(await databaseOf(machine, progress, pause)).chunks()]);
 }
 
 it('contains the state from when it started, regardless of later writes and compactions', async () => {
-  let disturbed = 0;
-  const busy = filled((machine) => {
-    disturbed += 1;
+  let interruptions = 0;
+  const busyMachine = createMachine((machine) => {
+    interruptions += 1;
     put(machine, 'k1');
     machine.store.compact(machine.store.revision);
     machine.store.continueCompaction();
   });
 
-  const expected = await fileOf(filled());
-  const made = await fileOf(busy);
+  const expected = await exportDatabase(createMachine());
+  const actual = await exportDatabase(busyMachine);
 
-  expect(disturbed).toBeGreaterThan(2);
-  expect(made.equals(expected)).toBe(true);
+  expect(interruptions).toBeGreaterThan(2);
+  expect(actual.equals(expected)).toBe(true);
 });

@@ -13,7 +13,7 @@ import { hasSections } from '../../../../src/disk/state-snapshot.js';
 import { nobody, snapshotOf } from '../../../support/applying.js';
 import { setEntry } from '../../../support/entries.js';
 
-class Log {
+class TestLog {
   readonly machine: V3Machine;
   #index = 0;
 
@@ -46,7 +46,7 @@ class Log {
 
 describe('V3Machine', () => {
   it('restores all its state from a snapshot, and is cleared by an empty one', () => {
-    const log = new Log();
+    const log = new TestLog();
     log.run(commandType.userAdd, rpcs.userAdd.request.encode({ name: 'ann' }));
     log.run(commandType.leaseGrant, rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 }));
     log.run(commandType.put, putRequest.encode({ key: 'a', value: '1', lease: 7n }));
@@ -55,54 +55,57 @@ describe('V3Machine', () => {
       commandType.alarm,
       rpcs.alarm.request.encode({ ...alarm, action: alarmAction.activate }),
     );
-    const other = new Log();
+    const restored = new TestLog();
 
-    other.machine.restore(snapshotOf(log.machine, 10));
+    restored.machine.restore(snapshotOf(log.machine, 10));
 
-    const { auth, store, alarms, leaseTimes } = other.machine;
+    const { auth, store, alarms, leaseTimes } = restored.machine;
     expect(auth.data()).toEqual(log.machine.auth.data());
     expect(auth.userNames()).toEqual(['ann']);
     expect(store.hash(0)).toEqual(log.machine.store.hash(0));
     expect(alarms.all).toEqual([alarm]);
     expect(leaseTimes.left(7n)).toBe(9_000);
-    other.machine.restore(undefined);
+    restored.machine.restore(undefined);
     expect([store.revision, store.leases(), alarms.all]).toEqual([1, [], []]);
     expect(auth.userNames()).toEqual([]);
   });
 
   it('keeps its old state until an incremental restore has finished', () => {
-    const make = (value: string, keys: number): { applier: Applier; seen: () => unknown } => {
-      const { machine } = new Log();
+    const createMember = (
+      value: string,
+      keyCount: number,
+    ): { applier: Applier; seen: () => unknown } => {
+      const { machine } = new TestLog();
       const applier = new Applier(nobody, { v3: machine });
       applier.apply(setEntry(1, 'v2', value));
-      for (let index = 2; index < 2 + keys; index += 1) {
+      for (let index = 2; index < 2 + keyCount; index += 1) {
         const bytes = putRequest.encode({ key: `key-${index}`, value });
         const id = { session: 1, sequence: index, low: 1 };
         const data = encodeRequest(id, { kind: 'v3', type: commandType.put, bytes });
         applier.apply({ index, term: 1, kind: 'command', data, change: undefined });
       }
-      const seen = (): unknown => [
+      const state = (): unknown => [
         applier.appliedIndex,
         applier.store.hash(),
         machine.store.hash(0),
       ];
-      return { applier, seen };
+      return { applier, seen: state };
     };
-    const ahead = make('new', 50);
-    const behind = make('old', 2);
-    const before = behind.seen();
+    const leader = createMember('new', 50);
+    const follower = createMember('old', 2);
+    const before = follower.seen();
     const meta = { index: 51, term: 1, voters: [] };
 
-    const parts = behind.applier.restoreInParts(meta, snapshotOf(ahead.applier));
+    const steps = follower.applier.restoreInParts(meta, snapshotOf(leader.applier));
     let pauses = 0;
-    for (; parts.next().done !== true; pauses += 1) expect(behind.seen()).toEqual(before);
+    for (; steps.next().done !== true; pauses += 1) expect(follower.seen()).toEqual(before);
 
     expect(pauses).toBeGreaterThan(10);
-    expect(behind.seen()).toEqual(ahead.seen());
+    expect(follower.seen()).toEqual(leader.seen());
   });
 
   it('counts compacted space until it is defragmented', async () => {
-    const { machine, run } = new Log();
+    const { machine, run } = new TestLog();
     for (const value of ['1', '2', '3']) {
       run(commandType.put, putRequest.encode({ key: 'a', value: value.repeat(10_000) }));
     }
@@ -119,15 +122,15 @@ describe('V3Machine', () => {
 
   it("does not expire a lease that was renewed after the leader's check, even after a snapshot", () => {
     const grant = rpcs.leaseGrant.request.encode({ id: 7n, ttl: 9 });
-    const log = new Log();
+    const log = new TestLog();
     log.run(commandType.leaseGrant, grant);
-    const { seen } = log.machine;
+    const { seen: appliedIndex } = log.machine;
     log.run(commandType.leaseRenew, encodeNumbers([7n]));
-    const other = new Log();
-    other.machine.restore(snapshotOf(log.machine, 10));
+    const restored = new TestLog();
+    restored.machine.restore(snapshotOf(log.machine, 10));
 
-    for (const { machine, run } of [log, other]) {
-      run(commandType.leaseExpire, encodeNumbers([1n, BigInt(seen), 7n]));
+    for (const { machine, run } of [log, restored]) {
+      run(commandType.leaseExpire, encodeNumbers([1n, BigInt(appliedIndex), 7n]));
       expect(machine.store.lease(7n)).toBeDefined();
     }
 
@@ -136,7 +139,7 @@ describe('V3Machine', () => {
   });
 
   it('resolves freed() once a compaction has removed its revisions', async () => {
-    const log = new Log();
+    const log = new TestLog();
     for (let i = 0; i < 20; i += 1) {
       log.run(commandType.put, putRequest.encode({ key: 'a', value: String(i) }));
     }
@@ -150,8 +153,8 @@ describe('V3Machine', () => {
 
   it('resumes a compaction that was held back by a long command', () => {
     const deferred: (() => void)[] = [];
-    const { machine, run } = new Log((later) => deferred.push(later));
-    const allDeferred = (): void => {
+    const { machine, run } = new TestLog((callback) => deferred.push(callback));
+    const runDeferred = (): void => {
       while (deferred.length > 0) deferred.shift()?.();
     };
     for (let i = 0; i < 6_000; i += 1) run(commandType.put, putRequest.encode({ key: `k${i}` }));
@@ -161,18 +164,18 @@ describe('V3Machine', () => {
       commandType.deleteRange,
       deleteRangeRequest.encode({ key: 'k', rangeEnd: 'l', prevKv: true }),
     );
-    allDeferred();
+    runDeferred();
     expect(machine.store.isCompacting).toBe(true);
     (deletion as LongCommand).finish();
-    allDeferred();
+    runDeferred();
 
     expect(machine.store.isCompacting).toBe(false);
   });
 
   it('survives arbitrary bytes, and accepts no malformed command', () => {
     const commands = fc.tuple(fc.integer({ min: 1, max: 22 }), fc.uint8Array({ maxLength: 40 }));
-    const log = new Log();
-    const unreadable = Buffer.from([0x0a, 0x7f]);
+    const log = new TestLog();
+    const malformed = Buffer.from([0x0a, 0x7f]);
     fc.assert(
       fc.property(commands, ([type, bytes]) => {
         log.run(type, bytes);
@@ -180,35 +183,44 @@ describe('V3Machine', () => {
     );
     const before = log.machine.store.hash(0);
 
-    log.run(commandType.put, unreadable);
+    log.run(commandType.put, malformed);
 
     expect(log.machine.store.hash(0)).toEqual(before);
-    expect(log.accepts(commandType.put, unreadable)).toBe(false);
+    expect(log.accepts(commandType.put, malformed)).toBe(false);
     expect(log.accepts(commandType.put, putRequest.encode({ value: 'no key' }))).toBe(false);
     expect(log.accepts(commandType.put, putRequest.encode({ key: 'a' }))).toBe(true);
     expect(log.accepts(200, Buffer.alloc(0))).toBe(false);
   });
 
   it('activates and deactivates only known kinds of alarms', () => {
-    const log = new Log();
-    const ask = (action: number, alarm: number): unknown =>
+    const log = new TestLog();
+    const applyAlarm = (action: number, alarm: number): unknown =>
       log.run(commandType.alarm, rpcs.alarm.request.encode({ action, memberId: 3n, alarm }));
     const corrupt = { memberId: 3n, alarm: alarmKind.corrupt };
 
-    expect(ask(alarmAction.activate, alarmKind.none)).toEqual({ ok: true, response: [] });
-    expect(ask(alarmAction.activate, 77)).toEqual({ ok: true, response: [] });
-    expect(ask(alarmAction.activate, corrupt.alarm)).toEqual({ ok: true, response: [corrupt] });
+    expect(applyAlarm(alarmAction.activate, alarmKind.none)).toEqual({ ok: true, response: [] });
+    expect(applyAlarm(alarmAction.activate, 77)).toEqual({ ok: true, response: [] });
+    expect(applyAlarm(alarmAction.activate, corrupt.alarm)).toEqual({
+      ok: true,
+      response: [corrupt],
+    });
     // Activating it again gives the same result.
-    expect(ask(alarmAction.activate, corrupt.alarm)).toEqual({ ok: true, response: [corrupt] });
-    ask(7, corrupt.alarm);
+    expect(applyAlarm(alarmAction.activate, corrupt.alarm)).toEqual({
+      ok: true,
+      response: [corrupt],
+    });
+    applyAlarm(7, corrupt.alarm);
     expect(log.machine.alarms.all).toEqual([corrupt]);
 
-    expect(ask(alarmAction.deactivate, corrupt.alarm)).toEqual({ ok: true, response: [corrupt] });
-    expect(ask(alarmAction.deactivate, corrupt.alarm)).toEqual({ ok: true, response: [] });
+    expect(applyAlarm(alarmAction.deactivate, corrupt.alarm)).toEqual({
+      ok: true,
+      response: [corrupt],
+    });
+    expect(applyAlarm(alarmAction.deactivate, corrupt.alarm)).toEqual({ ok: true, response: [] });
   });
 
   it('adds no snapshot section until it is used, so that older members can read the snapshot', () => {
-    const applier = new Applier(nobody, { v3: new Log().machine });
+    const applier = new Applier(nobody, { v3: new TestLog().machine });
 
     const first = applier.beginSnapshot().next(1024);
 
@@ -216,6 +228,8 @@ describe('V3Machine', () => {
   });
 
   it('throws on a command from a later version', () => {
-    expect(() => new Log().run(200, Buffer.alloc(0))).toThrow(/that this version does not support/);
+    expect(() => new TestLog().run(200, Buffer.alloc(0))).toThrow(
+      /that this version does not support/,
+    );
   });
 });

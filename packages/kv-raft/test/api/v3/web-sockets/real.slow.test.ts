@@ -6,10 +6,10 @@ import { talk, talks } from './talks.js';
 
 const version = versionOf('etcd');
 // Some 3.5 builds already have that gateway.
-const mayHaveIt = /^3\.[5-9]\./.test(version);
-if (!mayHaveIt) console.log(`etcd is "${version}" here: skipping the WebSocket comparison`);
+const mayHaveNewGateway = /^3\.[5-9]\./.test(version);
+if (!mayHaveNewGateway) console.log(`etcd is "${version}" here: skipping the WebSocket comparison`);
 
-it.runIf(mayHaveIt)('gets the same WebSocket responses from etcd', async () => {
+it.runIf(mayHaveNewGateway)('gets the same WebSocket responses from etcd', async () => {
   await using etcd = await startEtcd();
   const { headers } = await exchange(etcd.url, { method: 'GET', path: '/v3/none' });
   if (headers['content-type'] !== 'application/json') {
@@ -17,10 +17,10 @@ it.runIf(mayHaveIt)('gets the same WebSocket responses from etcd', async () => {
     return;
   }
 
-  for (const [what, path, ...turns] of talks) {
+  for (const [label, path, ...steps] of talks) {
     // The wording of frame errors depends on etcd's WebSocket library.
-    const known = (told: unknown): string =>
-      JSON.stringify(told).replace(/(close 1002)[^"]*/g, '$1');
-    expect(known([what, await talk(etcd.url, path, turns)])).toBe(known([what, turns]));
+    const normalize = (transcript: unknown): string =>
+      JSON.stringify(transcript).replace(/(close 1002)[^"]*/g, '$1');
+    expect(normalize([label, await talk(etcd.url, path, steps)])).toBe(normalize([label, steps]));
   }
 });

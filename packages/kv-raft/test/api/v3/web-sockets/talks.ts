@@ -3,34 +3,48 @@ import { WebSocketClient } from '../../../support/web-socket.js';
 import type { Said } from '../../../support/web-socket.js';
 
 /** A message or frame to send, followed by the expected responses. */
-type Turn = readonly [said: string | Said, ...heard: string[]];
+type Step = readonly [said: string | Said, ...heard: string[]];
 
-type Talk = readonly [what: string, path: string, ...turns: Turn[]];
+type Scenario = readonly [what: string, path: string, ...turns: Step[]];
 
-const range = '{"key":"YQ=="}';
-const found =
+const rangeRequest = '{"key":"YQ=="}';
+const rangeResponse =
   'text {"header":{}, "kvs":[{"key":"YQ==", "create_revision":"2", "mod_revision":"2", ' +
   '"version":"1", "value":"MQ=="}], "count":"1"}';
-const event =
+const watchEvent =
   'text {"result":{"header":{},"events":[{"kv":{"key":"YQ==","create_revision":"2",' +
   '"mod_revision":"2","version":"1","value":"MQ=="}}]}}';
-const refused = (said: Said, why: string): Turn => [said, `close 1002 ${why}`, 'end'];
+const protocolErrorStep = (frame: Said, reason: string): Step => [
+  frame,
+  `close 1002 ${reason}`,
+  'end',
+];
 
 /** The scenarios run in order on a fresh cluster. */
-export const talks: readonly Talk[] = [
+export const talks: readonly Scenario[] = [
   ['a write', '/v3/kv/put', ['{"key":"YQ==","value":"MQ=="}', 'text {"header":{}}', 'end']],
-  ['a read', '/v3/kv/range', [range, found, 'end']],
-  ['a read through /v3beta', '/v3beta/kv/range', [range, found, 'end']],
-  ['another method in the URL', '/v3/kv/range?method=GET', [range, found, 'end']],
-  ['a request in several messages', '/v3/kv/range', [''], ['{"key":'], ['"YQ=="}', found, 'end']],
+  ['a read', '/v3/kv/range', [rangeRequest, rangeResponse, 'end']],
+  ['a read through /v3beta', '/v3beta/kv/range', [rangeRequest, rangeResponse, 'end']],
+  ['another method in the URL', '/v3/kv/range?method=GET', [rangeRequest, rangeResponse, 'end']],
+  [
+    'a request in several messages',
+    '/v3/kv/range',
+    [''],
+    ['{"key":'],
+    ['"YQ=="}', rangeResponse, 'end'],
+  ],
   [
     'a message in several frames',
     '/v3/kv/range',
     [{ payload: '{"key":"Y', isLast: false }],
     [{ opcode: 9, payload: 'hi' }, 'pong hi'],
-    [{ opcode: 0, payload: 'Q=="}' }, found, 'end'],
+    [{ opcode: 0, payload: 'Q=="}' }, rangeResponse, 'end'],
   ],
-  ['a binary message', '/v3/kv/range', [{ opcode: 2, payload: range }, found, 'end']],
+  [
+    'a binary message',
+    '/v3/kv/range',
+    [{ opcode: 2, payload: rangeRequest }, rangeResponse, 'end'],
+  ],
   [
     'invalid JSON',
     '/v3/kv/range',
@@ -60,7 +74,7 @@ export const talks: readonly Talk[] = [
     [
       '{"create_request":{"key":"YQ==","start_revision":1}}',
       'text {"result":{"header":{},"created":true}}',
-      event,
+      watchEvent,
     ],
     ['{"cancel_request":{"watch_id":0}}', 'text {"result":{"header":{},"canceled":true}}'],
     [{ opcode: 8, payload: Buffer.from([3, 232, 0x62, 0x79]) }, 'close 1000', 'end'],
@@ -75,51 +89,58 @@ export const talks: readonly Talk[] = [
   [
     'an invalid close code',
     '/v3/watch',
-    refused({ opcode: 8, payload: Buffer.from([3, 0xed]) }, 'bad close code 1005'),
+    protocolErrorStep({ opcode: 8, payload: Buffer.from([3, 0xed]) }, 'bad close code 1005'),
   ],
   [
     'a frame without a mask',
     '/v3/watch',
-    refused({ payload: range, isMasked: false }, 'incorrect mask flag'),
+    protocolErrorStep({ payload: rangeRequest, isMasked: false }, 'incorrect mask flag'),
   ],
   [
     'a compressed frame',
     '/v3/watch',
-    refused({ payload: range, reserved: 0x40 }, 'unexpected reserved bits 0x40'),
+    protocolErrorStep({ payload: rangeRequest, reserved: 0x40 }, 'unexpected reserved bits 0x40'),
   ],
-  ['an unknown opcode', '/v3/watch', refused({ opcode: 3, payload: '' }, 'unknown opcode 3')],
+  [
+    'an unknown opcode',
+    '/v3/watch',
+    protocolErrorStep({ opcode: 3, payload: '' }, 'unknown opcode 3'),
+  ],
   [
     'a continuation frame without a message',
     '/v3/watch',
-    refused({ opcode: 0, payload: '' }, 'continuation after final message frame'),
+    protocolErrorStep({ opcode: 0, payload: '' }, 'continuation after final message frame'),
   ],
   [
     'a message within a message',
     '/v3/watch',
     [{ payload: ' ', isLast: false }],
-    refused({ payload: '' }, 'message start before final message frame'),
+    protocolErrorStep({ payload: '' }, 'message start before final message frame'),
   ],
   [
     'an oversized ping',
     '/v3/watch',
-    refused({ opcode: 9, payload: 'x'.repeat(126) }, 'control frame length > 125'),
+    protocolErrorStep({ opcode: 9, payload: 'x'.repeat(126) }, 'control frame length > 125'),
   ],
   [
     'a fragmented ping',
     '/v3/watch',
-    refused({ opcode: 9, payload: 'x', isLast: false }, 'control frame not final'),
+    protocolErrorStep({ opcode: 9, payload: 'x', isLast: false }, 'control frame not final'),
   ],
 ];
 
 /** Runs the steps and returns the actual responses in the same form, with response headers blanked. */
-export async function talk(url: string, path: string, turns: readonly Turn[]): Promise<Turn[]> {
+export async function talk(url: string, path: string, steps: readonly Step[]): Promise<Step[]> {
   using client = await WebSocketClient.open(url, path);
-  const told: Turn[] = [];
-  for (const [said, ...expected] of turns) {
-    client.say(said);
-    const heard: string[] = [];
-    while (heard.length < expected.length) heard.push(await client.hear());
-    told.push([said, ...heard.map((one) => one.replace(/"header":\{[^}]*\}/, '"header":{}'))]);
+  const transcript: Step[] = [];
+  for (const [sent, ...expected] of steps) {
+    client.say(sent);
+    const received: string[] = [];
+    while (received.length < expected.length) received.push(await client.hear());
+    transcript.push([
+      sent,
+      ...received.map((text) => text.replace(/"header":\{[^}]*\}/, '"header":{}')),
+    ]);
   }
-  return told;
+  return transcript;
 }

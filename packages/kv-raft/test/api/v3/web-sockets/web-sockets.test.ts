@@ -11,10 +11,10 @@ import { talk, talks } from './talks.js';
 const member = sharedMember(['--enable-v3']);
 
 describe('a WebSocket', () => {
-  it.each(talks.map((one) => [one[0], one] as const))(
+  it.each(talks.map((scenario) => [scenario[0], scenario] as const))(
     'handles %s',
-    async (_, [, path, ...turns]) => {
-      expect(await talk(member.url, path, turns)).toEqual(turns);
+    async (_, [, path, ...steps]) => {
+      expect(await talk(member.url, path, steps)).toEqual(steps);
     },
   );
 
@@ -30,8 +30,8 @@ describe('a WebSocket', () => {
     [{ 'Sec-WebSocket-Version': '8' }, 'refused with 400'],
     [{ 'Sec-WebSocket-Key': '' }, 'refused with 400'],
     [{ Connection: 'keep-alive' }, 'refused with 501'],
-  ])('is rejected with the headers %j', async (headers, why) => {
-    await expect(WebSocketClient.open(member.url, '/v3/watch', headers)).rejects.toThrow(why);
+  ])('is rejected with the headers %j', async (headers, message) => {
+    await expect(WebSocketClient.open(member.url, '/v3/watch', headers)).rejects.toThrow(message);
   });
 
   it('is offered only on gateway paths, and other upgrades are ignored', async () => {
@@ -47,11 +47,11 @@ describe('a WebSocket', () => {
     const value = Buffer.alloc(900_000, 'long').toString('base64');
     using put = await WebSocketClient.open(member.url, '/v3/kv/put');
     put.say(`{"key":"bG9uZw==","value":"${value}"}`);
-    const answer = await put.hear();
+    const response = await put.hear();
     using get = await WebSocketClient.open(member.url, '/v3/kv/range');
     get.say('{"key":"bG9uZw=="}');
 
-    expect(answer).toMatch(/^text \{"header"/);
+    expect(response).toMatch(/^text \{"header"/);
     expect((await get.hear()).includes(value)).toBe(true);
   });
 
@@ -63,52 +63,62 @@ describe('a WebSocket', () => {
   });
 
   it('ends the watch of a client that disconnects', async () => {
-    const watchers = async (): Promise<string> => {
+    const countWatchers = async (): Promise<string> => {
       const { body } = await exchange(member.url, { method: 'GET', path: '/metrics' });
       return /^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(body)?.[1] ?? 'none';
     };
-    const before = await watchers();
+    const before = await countWatchers();
     const client = await WebSocketClient.open(member.url, '/v3/watch');
     client.say('{"create_request":{"key":"Z29uZQ=="}}');
     await client.hear();
-    const during = await watchers();
+    const during = await countWatchers();
     client[Symbol.dispose]();
 
     expect(Number(during)).toBe(Number(before) + 1);
-    await expect.poll(watchers).toBe(before);
+    await expect.poll(countWatchers).toBe(before);
   });
 });
 
 it('takes the token from the subprotocol or a cookie, but not from other headers', async () => {
-  await using guarded = await startSingleMember(['--enable-v3']);
-  using root = new V3Client(guarded.url);
+  await using authMember = await startSingleMember(['--enable-v3']);
+  using root = new V3Client(authMember.url);
   await root.call('userAdd', { name: 'root', password: 'secret' });
   await root.call('userGrantRole', { user: 'root', role: 'root' });
   await root.call('authEnable', {});
   const { token } = await root.call('authenticate', { name: 'root', password: 'secret' });
-  const answerTo = async (headers: Readonly<Record<string, string>>): Promise<string> => {
-    using client = await WebSocketClient.open(guarded.url, '/v3/kv/range', headers);
+  const requestWithHeaders = async (headers: Readonly<Record<string, string>>): Promise<string> => {
+    using client = await WebSocketClient.open(authMember.url, '/v3/kv/range', headers);
     client.say('{"key":"YQ=="}');
-    const agreed = client.head.headers['sec-websocket-protocol'] ?? 'none';
-    return `${agreed}: ${(await client.hear()).replace(/"header":\{[^}]*\}/, '')}`;
+    const subprotocol = client.head.headers['sec-websocket-protocol'] ?? 'none';
+    return `${subprotocol}: ${(await client.hear()).replace(/"header":\{[^}]*\}/, '')}`;
   };
 
-  expect(await answerTo({ 'Sec-WebSocket-Protocol': `Bearer, ${token}` })).toBe('Bearer: text {}');
-  expect(await answerTo({ 'Sec-WebSocket-Protocol': `Bearer,${token}` })).toBe('Bearer: text {}');
-  expect(await answerTo({ Cookie: `a=b; token=${token}` })).toBe('none: text {}');
-  expect(await answerTo({ Authorization: token })).toContain('etcdserver: user name is empty');
-  expect(await answerTo({ 'Sec-WebSocket-Protocol': 'Bearer, x' })).toContain('invalid auth token');
-  expect(await answerTo({ 'Sec-WebSocket-Protocol': 'json' })).toContain('invalid auth token');
+  expect(await requestWithHeaders({ 'Sec-WebSocket-Protocol': `Bearer, ${token}` })).toBe(
+    'Bearer: text {}',
+  );
+  expect(await requestWithHeaders({ 'Sec-WebSocket-Protocol': `Bearer,${token}` })).toBe(
+    'Bearer: text {}',
+  );
+  expect(await requestWithHeaders({ Cookie: `a=b; token=${token}` })).toBe('none: text {}');
+  expect(await requestWithHeaders({ Authorization: token })).toContain(
+    'etcdserver: user name is empty',
+  );
+  expect(await requestWithHeaders({ 'Sec-WebSocket-Protocol': 'Bearer, x' })).toContain(
+    'invalid auth token',
+  );
+  expect(await requestWithHeaders({ 'Sec-WebSocket-Protocol': 'json' })).toContain(
+    'invalid auth token',
+  );
 });
 
 it.runIf(opensslFound)('serves WebSockets over TLS', async () => {
   await using directory = await temporaryDirectory();
   const ca = makeAuthority(directory.path);
   const { cert, key } = ca.issue('node');
-  const tls = ['--cert-file', cert, '--key-file', key];
-  const listen = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
-  await using secure = await startSingleMember(['--enable-v3', ...listen, ...tls]);
-  const url = secure.clientUrls.find((one) => one.startsWith('https:'))!;
+  const tlsArgs = ['--cert-file', cert, '--key-file', key];
+  const listenArgs = ['--listen-client-urls', 'https://127.0.0.1:0,http://127.0.0.1:0'];
+  await using tlsMember = await startSingleMember(['--enable-v3', ...listenArgs, ...tlsArgs]);
+  const url = tlsMember.clientUrls.find((candidate) => candidate.startsWith('https:'))!;
 
   using client = await WebSocketClient.open(url, '/v3/watch', {}, { ca: readFileSync(ca.cert) });
   client.say('{"create_request":{"key":"YQ=="}}');
