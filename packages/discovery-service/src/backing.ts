@@ -13,11 +13,11 @@ export class DiscoveryServiceError extends CodedError<
 > {}
 
 /** A bootstrapping etcd treats a 5 s timeout as fatal, but retries after a 503, so respond sooner. */
-const answerLimitMs = 3_000;
+const responseTimeoutMs = 3_000;
 /** An idle long poll ends with an empty body after this time, and the member polls again. */
-const waitLimitMs = 5 * 60_000;
+const longPollTimeoutMs = 5 * 60_000;
 
-export type StoreAnswer = { readonly status: number; readonly body: string };
+export type StoreResponse = { readonly status: number; readonly body: string };
 
 export class BackingStore {
   readonly #url: URL;
@@ -36,7 +36,7 @@ export class BackingStore {
     this.#clock = options.clock;
     const ca = this.#isSecure ? options.ca?.() : undefined;
     const trust = ca === undefined ? {} : { ca: [...ca] };
-    this.#connections = new Connections({ ...trust, dialTimeoutMs: answerLimitMs });
+    this.#connections = new Connections({ ...trust, dialTimeoutMs: responseTimeoutMs });
     this.#agent = this.#isSecure
       ? new TlsAgent({ keepAlive: true, ...trust })
       : new Agent({ keepAlive: true });
@@ -55,9 +55,9 @@ export class BackingStore {
     method: 'GET' | 'PUT' | 'DELETE',
     path: string,
     value?: string,
-  ): Promise<StoreAnswer> {
+  ): Promise<StoreResponse> {
     const body = value === undefined ? undefined : `value=${encodeURIComponent(value)}`;
-    const request = { method, path: `/v2/keys${path}`, body, timeoutMs: answerLimitMs };
+    const request = { method, path: `/v2/keys${path}`, body, timeoutMs: responseTimeoutMs };
     const result = await this.#connections.exchange(this.url, request);
     if (result.ok) return result.answer;
     const { error } = result.failure;
@@ -70,8 +70,8 @@ export class BackingStore {
 
   /** Rejects with `DiscoveryServiceError` if the store lacks the v2 API, in which tokens are kept. */
   async check(): Promise<void> {
-    const answer = await this.exchange('GET', '').catch(() => undefined);
-    if (answer === undefined || !isUnknownPath(answer)) return;
+    const storeResponse = await this.exchange('GET', '').catch(() => undefined);
+    if (storeResponse === undefined || !isUnknownPath(storeResponse)) return;
     const reason =
       (await whyWithoutV2(this.#connections, this.url)) ?? 'it does not serve the etcd v2 API';
     const message = `cannot save tokens in the store at ${this.url}: ${reason}`;
@@ -84,30 +84,31 @@ export class BackingStore {
     path: string,
     response: ServerResponse,
   ): Promise<number> {
-    const waits = /[?&]wait=(true|1|t)/i.test(path);
+    const isLongPoll = /[?&]wait=(true|1|t)/i.test(path);
     return new Promise((resolve) => {
       const headers = request.body === undefined ? {} : formHeaders;
-      const limit = waits ? undefined : answerLimitMs;
-      const asked = this.#open(request.method, path, headers, limit);
-      const onGone = (): void => void asked.destroy(new Error('the client disconnected'));
-      response.once('close', onGone);
-      asked.on('response', (answer) => {
+      const timeoutMs = isLongPoll ? undefined : responseTimeoutMs;
+      const storeRequest = this.#openRequest(request.method, path, headers, timeoutMs);
+      const onDisconnect = (): void =>
+        void storeRequest.destroy(new Error('the client disconnected'));
+      response.once('close', onDisconnect);
+      storeRequest.on('response', (storeResponse) => {
         try {
-          relayAnswer(answer, response, waits ? this.#clock : undefined);
-          resolve(answer.statusCode ?? 0);
+          relayResponse(storeResponse, response, isLongPoll ? this.#clock : undefined);
+          resolve(storeResponse.statusCode ?? 0);
         } catch (error) {
-          asked.destroy(error instanceof Error ? error : new Error(String(error)));
+          storeRequest.destroy(error instanceof Error ? error : new Error(String(error)));
         }
       });
-      asked.on('error', () => {
-        response.off('close', onGone);
+      storeRequest.on('error', () => {
+        response.off('close', onDisconnect);
         if (!response.headersSent && !response.destroyed) {
           response.writeHead(503, { 'Content-Type': 'application/json' });
           response.end('{"message":"the discovery store is not responding; try again"}');
         }
         resolve(503);
       });
-      asked.end(request.body);
+      storeRequest.end(request.body);
     });
   }
 
@@ -116,11 +117,11 @@ export class BackingStore {
     this.#agent.destroy();
   }
 
-  #open(
+  #openRequest(
     method: string,
     path: string,
     headers: Readonly<Record<string, string>>,
-    limitMs: number | undefined,
+    timeoutMs: number | undefined,
   ): ReturnType<typeof httpRequest> {
     return (this.#isSecure ? httpsRequest : httpRequest)({
       host: unbracketed(this.#url.hostname),
@@ -129,41 +130,41 @@ export class BackingStore {
       path: `/v2/keys${path}`,
       headers,
       agent: this.#agent,
-      ...(limitMs === undefined ? {} : { signal: AbortSignal.timeout(limitMs) }),
+      ...(timeoutMs === undefined ? {} : { signal: AbortSignal.timeout(timeoutMs) }),
     });
   }
 }
 
 const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
 
-function relayAnswer(
-  answer: IncomingMessage,
+function relayResponse(
+  storeResponse: IncomingMessage,
   response: ServerResponse,
-  waitClock: Clock | undefined,
+  longPollClock: Clock | undefined,
 ): void {
-  const headers = { ...answer.headers };
+  const headers = { ...storeResponse.headers };
   delete headers.connection;
   delete headers['keep-alive'];
   delete headers['transfer-encoding'];
-  response.writeHead(answer.statusCode ?? 502, headers);
+  response.writeHead(storeResponse.statusCode ?? 502, headers);
   response.flushHeaders();
-  const timer = waitClock?.setTimer(
-    waitLimitMs,
+  const timer = longPollClock?.setTimer(
+    longPollTimeoutMs,
     () => {
       response.end();
-      answer.destroy();
+      storeResponse.destroy();
     },
     { background: true },
   );
-  answer.on('data', (chunk: Buffer) => {
+  storeResponse.on('data', (chunk: Buffer) => {
     if (response.write(chunk)) return;
-    answer.pause();
-    response.once('drain', () => answer.resume());
+    storeResponse.pause();
+    response.once('drain', () => storeResponse.resume());
   });
-  answer.on('end', () => response.end());
-  answer.on('error', () => response.destroy());
+  storeResponse.on('end', () => response.end());
+  storeResponse.on('error', () => response.destroy());
   response.on('close', () => {
     timer?.cancel();
-    answer.destroy();
+    storeResponse.destroy();
   });
 }

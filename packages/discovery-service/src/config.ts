@@ -12,20 +12,20 @@ import {
 import { DiscoveryServiceError } from './backing.js';
 import { isToken } from './tokens.js';
 
-export type Listen = { readonly host: string; readonly port: number };
+export type ListenAddress = { readonly host: string; readonly port: number };
 
-type Tls = { readonly cert: string; readonly key: string; readonly ciphers?: string };
+type TlsConfig = { readonly cert: string; readonly key: string; readonly ciphers?: string };
 
 export type ServiceConfig = {
-  readonly listen: Listen;
+  readonly listen: ListenAddress;
   /** A second address, without TLS. */
-  readonly plain: Listen | undefined;
+  readonly plain: ListenAddress | undefined;
   readonly etcd: string | undefined;
   readonly host: string | undefined;
   readonly dataDir: string;
   readonly tokens: readonly { readonly name: string; readonly size: number }[];
   readonly strict: boolean;
-  readonly tls: Tls | undefined;
+  readonly tls: TlsConfig | undefined;
 };
 
 export const helpText = `usage: discovery-service [flags]
@@ -44,37 +44,38 @@ export const helpText = `usage: discovery-service [flags]
 
 /** Returns undefined if help was requested. Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS. */
 export function readServiceConfig(
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): ServiceConfig | undefined {
-  const values = parse(words);
+  const values = parseFlags(args);
   if (values.help === true) return undefined;
   const addr = values.addr ?? environment['DISC_ADDR'] ?? ':8087';
   const { 'cert-file': certFile, 'key-file': keyFile } = values;
   if ((certFile === undefined) !== (keyFile === undefined)) {
-    throw bad('--cert-file and --key-file must be used together');
+    throw flagsError('--cert-file and --key-file must be used together');
   }
-  const { 'plain-addr': plain } = values;
-  if (plain !== undefined && certFile === undefined) {
-    throw bad('--plain-addr requires TLS on --addr: set --cert-file and --key-file');
+  const { 'plain-addr': plainAddr } = values;
+  if (plainAddr !== undefined && certFile === undefined) {
+    throw flagsError('--plain-addr requires TLS on --addr: set --cert-file and --key-file');
   }
   const strict = values['strict-compat'] === true;
   return {
-    listen: readListen('--addr', addr),
-    plain: plain === undefined ? undefined : readListen('--plain-addr', plain),
+    listen: readListenAddress('--addr', addr),
+    plain: plainAddr === undefined ? undefined : readListenAddress('--plain-addr', plainAddr),
     etcd: readUrl('--etcd', values.etcd ?? environment['DISC_ETCD']),
     host: readUrl('--host', values.host ?? environment['DISC_HOST']),
     dataDir: values['data-dir'] ?? environment['DISC_DATA_DIR'] ?? 'discovery.data',
     tokens: (values.token ?? []).map((text) => readToken(text, strict)),
     strict,
-    tls: certFile === undefined || keyFile === undefined ? undefined : readPair(certFile, keyFile),
+    tls:
+      certFile === undefined || keyFile === undefined ? undefined : readKeyPair(certFile, keyFile),
   };
 }
 
-function parse(words: readonly string[]) {
+function parseFlags(args: readonly string[]) {
   try {
     return parseArgs({
-      args: [...words],
+      args: [...args],
       options: {
         addr: { type: 'string', short: 'a' },
         etcd: { type: 'string', short: 'e' },
@@ -89,13 +90,14 @@ function parse(words: readonly string[]) {
       },
     }).values;
   } catch (error) {
-    throw bad(argumentsMessage(error));
+    throw flagsError(argumentsMessage(error));
   }
 }
 
-function readListen(flag: string, text: string): Listen {
+function readListenAddress(flag: string, text: string): ListenAddress {
   const match = /^(.*):(\d{1,5})$/.exec(text);
-  if (match === null || Number(match[2]) > 65_535) throw bad(`${flag} ${text} is not HOST:PORT`);
+  if (match === null || Number(match[2]) > 65_535)
+    throw flagsError(`${flag} ${text} is not HOST:PORT`);
   const host = match[1] === '' ? '0.0.0.0' : (match[1] ?? '');
   return { host: unbracketed(host), port: Number(match[2]) };
 }
@@ -105,7 +107,7 @@ function readToken(text: string, strict: boolean): { name: string; size: number 
   const name = match?.[1] ?? '';
   const size = Number(match?.[2] ?? 0);
   if (match === null || !isToken(name, strict) || size < 1) {
-    throw bad(
+    throw flagsError(
       `--token ${text} is not NAME=SIZE (NAME may contain A-Z a-z 0-9 _ - and cannot be ` +
         'new, health or metrics; SIZE must be above 0)',
     );
@@ -120,9 +122,9 @@ function readUrl(flag: '--etcd' | '--host', text: string | undefined): string | 
   try {
     url = new URL(text);
   } catch {
-    throw bad(`${flag}: Invalid url given: ${text}`);
+    throw flagsError(`${flag}: Invalid url given: ${text}`);
   }
-  const wrong =
+  const problem =
     url.protocol !== 'http:' && url.protocol !== 'https:'
       ? `Invalid url given: ${text} is neither http nor https`
       : url.search !== ''
@@ -132,25 +134,25 @@ function readUrl(flag: '--etcd' | '--host', text: string | undefined): string | 
           : flag === '--etcd' && url.pathname !== '/'
             ? `Expected url without path (${url.pathname})`
             : undefined;
-  if (wrong !== undefined) throw bad(`${flag}: ${wrong}`);
+  if (problem !== undefined) throw flagsError(`${flag}: ${problem}`);
   return text;
 }
 
-function readPair(certFile: string, keyFile: string): Tls {
+function readKeyPair(certFile: string, keyFile: string): TlsConfig {
   const [cert, key] = [readFile(certFile), readFile(keyFile)];
   const problem = pairProblem(cert, key);
   if (problem === undefined) return { cert, key, ...leniency([cert]) };
-  throw bad(`cannot serve TLS with ${certFile} and ${keyFile}: ${problem}`);
+  throw flagsError(`cannot serve TLS with ${certFile} and ${keyFile}: ${problem}`);
 }
 
 function readFile(path: string): string {
   try {
     return readPemFile(path);
   } catch (error) {
-    throw bad(`cannot read ${path}: ${errorMessage(error)}`);
+    throw flagsError(`cannot read ${path}: ${errorMessage(error)}`);
   }
 }
 
-function bad(message: string): DiscoveryServiceError {
+function flagsError(message: string): DiscoveryServiceError {
   return new DiscoveryServiceError('E_DISCOVERY_FLAGS', `${message}. See discovery-service --help`);
 }

@@ -50,40 +50,42 @@ export async function startDiscoveryService(
   const store = new BackingStore({ url: embedded?.clientUrl ?? options.etcd ?? '', clock, ca });
   const scheme = tls === undefined ? 'http' : 'https';
   let url = `${scheme}://${bracketed(listen.host)}:${listen.port}`;
-  const everywhere = listen.host === '0.0.0.0' || listen.host === '::';
+  const isWildcard = listen.host === '0.0.0.0' || listen.host === '::';
   // When listening on all addresses, use the host that the client requested.
   const host = (request: FastifyRequest): string => {
-    const asked = request.headers.host;
-    return options.host ?? (everywhere && asked !== undefined ? `${scheme}://${asked}` : url);
+    const hostHeader = request.headers.host;
+    return (
+      options.host ?? (isWildcard && hostHeader !== undefined ? `${scheme}://${hostHeader}` : url)
+    );
   };
   let app: FastifyInstance | undefined;
-  let plain: Server | undefined;
+  let plainServer: Server | undefined;
   const close = async (): Promise<void> => {
-    plain?.closeAllConnections();
-    plain?.close();
+    plainServer?.closeAllConnections();
+    plainServer?.close();
     await app?.close();
     store.close();
     await embedded?.close();
   };
   try {
-    app = makeService({ store, clock, strict, tls, host });
+    app = createServiceOrThrow({ store, clock, strict, tls, host });
     takeRawLines(app.server);
     // Create the tokens before listening, because a booting node does not retry if its token is
     // unknown.
     for (const { name, size } of tokens) await issueNamedToken(store, name, size);
     await app
       .listen({ host: listen.host, port: listen.port })
-      .catch((error: unknown) => cannotListen(url, '--addr', error));
+      .catch((error: unknown) => throwListenError(url, '--addr', error));
     const address: AddressInfo | string | undefined = app.addresses()[0];
     if (typeof address === 'object') url = `${scheme}://${bracketed(listen.host)}:${address.port}`;
-    if (options.plain !== undefined) plain = await listenPlainly(app, options.plain);
+    if (options.plain !== undefined) plainServer = await listenWithoutTls(app, options.plain);
     // Check the store only after listening, so that a slow store does not block clients.
     if (embedded === undefined && tokens.length === 0) await store.check();
   } catch (error) {
     await close();
     throw error;
   }
-  const running = app;
+  const startedApp = app;
   logger.info('discovery service is ready', {
     url,
     store: store.url,
@@ -91,25 +93,27 @@ export async function startDiscoveryService(
   });
   return {
     url,
-    plainUrl: plain === undefined ? undefined : plainUrlOf(plain),
+    plainUrl: plainServer === undefined ? undefined : plainServerUrl(plainServer),
     handle: (request: IncomingMessage, response: ServerResponse) => {
-      running.routing(request, response);
+      startedApp.routing(request, response);
     },
     issue: (token, size) => issueNamedToken(store, token, size),
     close,
   };
 }
 
-function cannotListen(url: string, flag: string, error: unknown): never {
-  const busy = systemErrorCode(error) === 'EADDRINUSE';
-  const why = busy ? `the address is in use; choose another with ${flag}` : errorMessage(error);
-  throw new DiscoveryServiceError('E_DISCOVERY_LISTEN', `cannot listen on ${url}: ${why}`, {
+function throwListenError(url: string, flag: string, error: unknown): never {
+  const isInUse = systemErrorCode(error) === 'EADDRINUSE';
+  const reason = isInUse
+    ? `the address is in use; choose another with ${flag}`
+    : errorMessage(error);
+  throw new DiscoveryServiceError('E_DISCOVERY_LISTEN', `cannot listen on ${url}: ${reason}`, {
     cause: error,
   });
 }
 
 /** Serves the same routes without TLS. */
-async function listenPlainly(
+async function listenWithoutTls(
   app: FastifyInstance,
   { host, port }: { readonly host: string; readonly port: number },
 ): Promise<Server> {
@@ -118,17 +122,17 @@ async function listenPlainly(
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen({ host, port }, resolve);
-  }).catch((error: unknown) => cannotListen(`http://${host}:${port}`, '--plain-addr', error));
+  }).catch((error: unknown) => throwListenError(`http://${host}:${port}`, '--plain-addr', error));
   return server;
 }
 
-function plainUrlOf(server: Server): string {
+function plainServerUrl(server: Server): string {
   const { address, port } = server.address() as AddressInfo;
   return `http://${bracketed(address)}:${port}`;
 }
 
 /** Throws `DiscoveryServiceError` with E_DISCOVERY_FLAGS if the certificate and key do not match. */
-function makeService(options: ServiceOptions): FastifyInstance {
+function createServiceOrThrow(options: ServiceOptions): FastifyInstance {
   try {
     return createService(options);
   } catch (error) {

@@ -31,7 +31,7 @@ type TokenParams = { Params: { token: string; machine?: string } };
 export function createService(options: ServiceOptions): FastifyInstance {
   const { store, strict } = options;
   const counts = new Map<string, number>();
-  const count = (route: string, code: number, method: string): void => {
+  const countRequest = (route: string, code: number, method: string): void => {
     const key = `endpoint_${route}_requests_total{code="${code}",method="${method.toLowerCase()}"}`;
     counts.set(key, (counts.get(key) ?? 0) + 1);
   };
@@ -68,34 +68,34 @@ export function createService(options: ServiceOptions): FastifyInstance {
   app.all('/health', async (request, reply) => {
     const healthy = await checkHealth(store);
     const code = healthy ? 200 : strict ? 400 : 503;
-    count('health', code, request.method);
+    countRequest('health', code, request.method);
     return reply.code(code).send(healthy ? 'OK' : 'health failed to setupToken\n');
   });
   app.all('/new', async (request, reply) => {
-    const answer = await newToken(options, request);
-    count('new', answer.code, request.method);
-    if (answer.warning !== undefined) reply.header('Warning', `299 - "${answer.warning}"`);
-    return reply.code(answer.code).type('text/plain; charset=utf-8').send(answer.text);
+    const result = await createToken(options, request);
+    countRequest('new', result.code, request.method);
+    if (result.warning !== undefined) reply.header('Warning', `299 - "${result.warning}"`);
+    return reply.code(result.code).type('text/plain; charset=utf-8').send(result.text);
   });
   const onToken = async (
     request: FastifyRequest<TokenParams>,
     reply: FastifyReply,
   ): Promise<void> => {
     await handleToken(store, strict, request, reply);
-    count('token', reply.raw.statusCode, request.method);
+    countRequest('token', reply.raw.statusCode, request.method);
   };
   for (const path of ['/:token', '/:token/']) {
     app.route<TokenParams>({ method: ['GET', 'PUT'], url: path, handler: onToken });
-    refuseOthers(app, path, ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH']);
+    rejectMethods(app, path, ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH']);
   }
   app.route<TokenParams>({ method: ['GET'], url: '/:token/_config/size', handler: onToken });
-  refuseOthers(app, '/:token/_config/size', ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH', 'PUT']);
+  rejectMethods(app, '/:token/_config/size', ['POST', 'HEAD', 'OPTIONS', 'DELETE', 'PATCH', 'PUT']);
   app.route<TokenParams>({
     method: ['GET', 'PUT', 'DELETE'],
     url: '/:token/:machine',
     handler: onToken,
   });
-  refuseOthers(app, '/:token/:machine', ['POST', 'HEAD', 'OPTIONS', 'PATCH']);
+  rejectMethods(app, '/:token/:machine', ['POST', 'HEAD', 'OPTIONS', 'PATCH']);
   return app;
 }
 
@@ -115,16 +115,16 @@ export async function issueNamedToken(
       `the store at ${store.url} rejected token ${token}: ${put.status} ${put.body.trim()}`,
     );
   }
-  const known = parseNode((await store.exchange('GET', path)).body)?.value;
-  if (known === String(size)) return;
+  const existingSize = parseNode((await store.exchange('GET', path)).body)?.value;
+  if (existingSize === String(size)) return;
   throw new DiscoveryServiceError(
     'E_DISCOVERY_FLAGS',
-    `token ${token} exists with size ${known ?? '?'}; it cannot be issued again with size ${size}. ` +
+    `token ${token} exists with size ${existingSize ?? '?'}; it cannot be issued again with size ${size}. ` +
       'Use another name',
   );
 }
 
-async function newToken(
+async function createToken(
   options: ServiceOptions,
   request: FastifyRequest,
 ): Promise<{ readonly code: number; readonly text: string; readonly warning?: string }> {
@@ -162,40 +162,40 @@ async function handleToken(
   }
   const { method, url } = request;
   const [path = '', query] = url.split(/\?(.*)/s);
-  const isSize = machine === undefined && path.endsWith('/_config/size');
+  const isSizeRequest = machine === undefined && path.endsWith('/_config/size');
   const accepts = request.headers.accept ?? '';
   if (
     !strict &&
     method === 'GET' &&
     machine === undefined &&
-    !isSize &&
+    !isSizeRequest &&
     accepts.includes('text/html')
   ) {
-    await sendPage(store, token, reply);
+    await sendTokenPage(store, token, reply);
     return;
   }
   const body = typeof request.body === 'string' ? request.body : undefined;
   let forwarded = { query: query === undefined ? '' : `?${query}`, body };
   if (method !== 'GET' && !strict) {
-    const checked = await checkChange(store, { method, token, machine, body });
-    if (!checked.ok) {
-      await reply.code(checked.code).type('application/json').send(checked.body);
+    const validation = await validateWrite(store, { method, token, machine, body });
+    if (!validation.ok) {
+      await reply.code(validation.code).type('application/json').send(validation.body);
       return;
     }
-    forwarded = checked;
+    forwarded = validation;
   }
   // Build the path from validated parts only, so that no request can reach keys outside its token.
-  const below = isSize
+  const subpath = isSizeRequest
     ? '/_config/size'
     : machine === undefined
       ? ''
       : `/${encodeURIComponent(machine)}`;
   reply.hijack();
-  const target = `${registryPath}/${token}${below}${forwarded.query}`;
+  const target = `${registryPath}/${token}${subpath}${forwarded.query}`;
   await store.forward({ method, body: forwarded.body }, target, reply.raw);
 }
 
-type Checked =
+type WriteCheck =
   | { readonly ok: true; readonly query: string; readonly body: string | undefined }
   | { readonly ok: false; readonly code: number; readonly body: string };
 
@@ -204,17 +204,17 @@ type Checked =
  * other members can parse, and never overwrites another. Only registrations can be deleted.
  * --strict-compat skips these checks.
  */
-async function checkChange(
+async function validateWrite(
   store: BackingStore,
-  change: {
+  write: {
     readonly method: string;
     readonly token: string;
     readonly machine: string | undefined;
     readonly body: string | undefined;
   },
-): Promise<Checked> {
-  const { method, token, machine, body } = change;
-  const refuse = (code: number, message: string): Checked => ({
+): Promise<WriteCheck> {
+  const { method, token, machine, body } = write;
+  const reject = (code: number, message: string): WriteCheck => ({
     ok: false,
     code,
     body: JSON.stringify({ message }),
@@ -222,7 +222,7 @@ async function checkChange(
   const isMember = machine !== undefined && isMemberId(machine);
   if (method === 'DELETE') {
     if (isMember) return { ok: true, query: '', body: undefined };
-    return refuse(403, 'only a registration (/TOKEN/MEMBER-ID) can be deleted');
+    return reject(403, 'only a registration (/TOKEN/MEMBER-ID) can be deleted');
   }
   const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
@@ -231,18 +231,22 @@ async function checkChange(
   const form = new URLSearchParams(body ?? '');
   const value = form.get('value') ?? '';
   if (!isMember || !isRegistration(value)) {
-    return refuse(
+    return reject(
       400,
       'to register, send PUT /TOKEN/MEMBER-ID with value=NAME=PEER-URL[,NAME=PEER-URL]',
     );
   }
-  const kept = new URLSearchParams({ value });
+  const allowedForm = new URLSearchParams({ value });
   const ttl = form.get('ttl');
-  if (ttl !== null) kept.set('ttl', ttl);
-  return { ok: true, query: '?prevExist=false', body: kept.toString() };
+  if (ttl !== null) allowedForm.set('ttl', ttl);
+  return { ok: true, query: '?prevExist=false', body: allowedForm.toString() };
 }
 
-async function sendPage(store: BackingStore, token: string, reply: FastifyReply): Promise<void> {
+async function sendTokenPage(
+  store: BackingStore,
+  token: string,
+  reply: FastifyReply,
+): Promise<void> {
   const size = await store.exchange('GET', `${registryPath}/${token}/_config/size`);
   if (size.status !== 200) {
     const text =
@@ -271,14 +275,14 @@ async function checkHealth(store: BackingStore): Promise<boolean> {
   const path = `${registryPath}/${token}`;
   try {
     const put = await store.exchange('PUT', `${path}/_config/size?prevExist=false`, '0');
-    const gone = await store.exchange('DELETE', `${path}?recursive=true`);
-    return put.status === 201 && gone.status === 200;
+    const deletion = await store.exchange('DELETE', `${path}?recursive=true`);
+    return put.status === 201 && deletion.status === 200;
   } catch {
     return false;
   }
 }
 
-function refuseOthers(
+function rejectMethods(
   app: FastifyInstance,
   url: string,
   method: ('POST' | 'HEAD' | 'OPTIONS' | 'DELETE' | 'PATCH' | 'PUT')[],
@@ -294,16 +298,16 @@ function notFound(reply: FastifyReply): FastifyReply {
     .send('404 page not found\n');
 }
 
-type Node = {
+type EtcdNode = {
   readonly key: string;
   readonly value?: string;
   readonly createdIndex?: number;
-  readonly nodes?: readonly Node[];
+  readonly nodes?: readonly EtcdNode[];
 };
 
-function parseNode(body: string): Node | undefined {
+function parseNode(body: string): EtcdNode | undefined {
   try {
-    return (JSON.parse(body) as { readonly node?: Node }).node;
+    return (JSON.parse(body) as { readonly node?: EtcdNode }).node;
   } catch {
     return undefined;
   }

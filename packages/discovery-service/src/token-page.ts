@@ -8,12 +8,12 @@ export function renderTokenPage(page: {
   readonly size: number;
   readonly registrations: readonly Seat[];
 }): string {
-  const { seated, late, missing } = seatsOf(page.size, page.registrations);
-  const row = (seat: Seat, place: string): string =>
-    `<tr><td>${place}</td><td>${escape(seat.id)}</td><td>${escape(seat.value)}</td></tr>`;
+  const { seated: members, late, missing } = seatsOf(page.size, page.registrations);
+  const renderRow = (registration: Seat, position: string): string =>
+    `<tr><td>${position}</td><td>${escapeHtml(registration.id)}</td><td>${escapeHtml(registration.value)}</td></tr>`;
   const rows = [
-    ...seated.map((seat, i) => row(seat, String(i + 1))),
-    ...late.map((seat) => row(seat, 'late')),
+    ...members.map((registration, i) => renderRow(registration, String(i + 1))),
+    ...late.map((registration) => renderRow(registration, 'late')),
   ].join('\n');
   const state =
     missing === 0
@@ -26,9 +26,9 @@ export function renderTokenPage(page: {
       : '<p>Machines marked "late" registered after the cluster was complete; they run as ' +
         'proxies.</p>';
   return `<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><title>Token ${escape(page.token)}</title></head>
-<body><h1>Token ${escape(page.token)}</h1>
-<p>Members: ${seated.length} of ${page.size}. ${state}</p>
+<html lang="en"><head><meta charset="utf-8"><title>Token ${escapeHtml(page.token)}</title></head>
+<body><h1>Token ${escapeHtml(page.token)}</h1>
+<p>Members: ${members.length} of ${page.size}. ${state}</p>
 <table border="1"><tr><th>position</th><th>member ID</th><th>name and peer URLs</th></tr>
 ${rows}
 </table>
@@ -39,7 +39,7 @@ remove the member from the running cluster, then add it as a new member.</p>
 `;
 }
 
-function escape(text: string): string {
+function escapeHtml(text: string): string {
   return text
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')

@@ -5,15 +5,17 @@
 export const registryPath = '/_etcd/registry';
 
 /** 32 lowercase hex digits, which is what /new issues and all that the original accepts. */
-const strictToken = /^[0-9a-f]{32}$/;
-const looseToken = /^[A-Za-z0-9_-]{1,64}$/;
-const memberId = /^[0-9a-f]{1,16}$/;
+const strictTokenPattern = /^[0-9a-f]{32}$/;
+const namedTokenPattern = /^[A-Za-z0-9_-]{1,64}$/;
+const memberIdPattern = /^[0-9a-f]{1,16}$/;
 
 /** The service's own paths. A token with one of these names could never be requested. */
-const ownPaths = ['new', 'health', 'metrics'];
+const reservedNames = ['new', 'health', 'metrics'];
 
 export function isToken(text: string, strict: boolean): boolean {
-  return (strict ? strictToken : looseToken).test(text) && !ownPaths.includes(text);
+  return (
+    (strict ? strictTokenPattern : namedTokenPattern).test(text) && !reservedNames.includes(text)
+  );
 }
 
 /** Whether decoded text is a single path segment that cannot lead to a parent directory. */
@@ -23,7 +25,7 @@ export function isSegment(text: string): boolean {
 
 /** Whether text is a hexadecimal member ID, as used for a registration's key. */
 export function isMemberId(text: string): boolean {
-  return memberId.test(text);
+  return memberIdPattern.test(text);
 }
 
 /** Whether a value has the form `name=url[,name=url]`, which every member must be able to parse. */
@@ -45,8 +47,8 @@ export function parseSize(text: string | undefined, strict: boolean): SizeResult
   }
   const size = BigInt(text.replace('+', ''));
   if (size !== BigInt.asIntN(64, size)) {
-    const range = `strconv.Atoi: parsing ${JSON.stringify(text)}: value out of range`;
-    return { ok: false, message: range };
+    const message = `strconv.Atoi: parsing ${JSON.stringify(text)}: value out of range`;
+    return { ok: false, message };
   }
   if (!strict && (size < 1n || size > sizeMax)) {
     return { ok: false, message: `size must be between 1 and ${sizeMax}, not ${size}` };
@@ -62,6 +64,6 @@ export function seatsOf(
   registrations: readonly Seat[],
 ): { readonly seated: readonly Seat[]; readonly late: readonly Seat[]; readonly missing: number } {
   const sorted = [...registrations].sort((a, b) => a.createdIndex - b.createdIndex);
-  const seated = sorted.slice(0, size);
-  return { seated, late: sorted.slice(size), missing: Math.max(0, size - seated.length) };
+  const members = sorted.slice(0, size);
+  return { seated: members, late: sorted.slice(size), missing: Math.max(0, size - members.length) };
 }

@@ -12,7 +12,7 @@ const token = 'a'.repeat(32);
  * Starts a fake store that answers the service's startup check immediately, and passes other
  * requests to `handle`.
  */
-const storeThat = (handle: RequestListener): Promise<FakeStore> =>
+const startCheckedStore = (handle: RequestListener): Promise<FakeStore> =>
   fakeStore((request, response) => {
     if (request.url === '/v2/keys') response.end('{}');
     else handle(request, response);
@@ -20,16 +20,16 @@ const storeThat = (handle: RequestListener): Promise<FakeStore> =>
 
 it('returns 503 with JSON while the store is down, so that etcd retries', async () => {
   const { url } = await service({ etcd: `http://127.0.0.1:${await freePort()}` });
-  const answers = [
+  const responses = [
     await ask(url, `/${token}`),
     await ask(url, `/${token}?wait=true`),
     await register(url, token, 'a1', 'n1=http://h:1'),
     await ask(url, `/${token}`, { headers: { Accept: 'text/html' } }),
   ];
 
-  for (const answer of answers) {
-    expect(answer.status).toBe(503);
-    expect(JSON.parse(answer.body)).toHaveProperty('message');
+  for (const response of responses) {
+    expect(response.status).toBe(503);
+    expect(JSON.parse(response.body)).toHaveProperty('message');
   }
   expect((await ask(url, '/new')).body).toBe('Unable to generate token\n');
   expect((await ask(url, '/health')).status).toBe(503);
@@ -37,13 +37,13 @@ it('returns 503 with JSON while the store is down, so that etcd retries', async 
 
 it('creates the named tokens before it starts listening', async () => {
   const port = await freePort();
-  const asked: string[] = [];
+  const outcomes: string[] = [];
   const store = await fakeStore((_request, response) => {
     void ask(`http://127.0.0.1:${port}`, '/health').then(
-      ({ status }) => asked.push(`status ${status}`),
-      () => asked.push('not listening'),
+      ({ status }) => outcomes.push(`status ${status}`),
+      () => outcomes.push('not listening'),
     );
-    void until(() => asked.length > 0).then(() => response.writeHead(500).end());
+    void until(() => outcomes.length > 0).then(() => response.writeHead(500).end());
   });
 
   const starting = service({
@@ -53,38 +53,38 @@ it('creates the named tokens before it starts listening', async () => {
   });
 
   await expect(starting).rejects.toMatchObject({ code: 'E_DISCOVERY_STORE' });
-  expect(asked).toEqual(['not listening']);
+  expect(outcomes).toEqual(['not listening']);
 });
 
 it('accepts requests while its startup check of the store is pending', async () => {
   const port = await freePort();
-  const asked: string[] = [];
+  const outcomes: string[] = [];
   const store = await fakeStore((_request, response) => {
     void ask(`http://127.0.0.1:${port}`, '/metrics')
       .then(
-        ({ status }) => asked.push(`status ${status}`),
-        () => asked.push('not listening'),
+        ({ status }) => outcomes.push(`status ${status}`),
+        () => outcomes.push('not listening'),
       )
       .then(() => response.end('{}'));
   });
 
   await service({ etcd: store.url, listen: { host: '127.0.0.1', port } });
 
-  expect(asked).toEqual(['status 200']);
+  expect(outcomes).toEqual(['status 200']);
 });
 
 it("times out on a hanging store before etcd's 5 s limit", async () => {
-  const late = new AbortController();
-  const store = await storeThat(() => late.abort());
+  const timeout = new AbortController();
+  const store = await startCheckedStore(() => timeout.abort());
   const { url } = await service({ etcd: store.url });
-  const limit = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(late.signal);
-  onTestFinished(() => limit.mockRestore());
+  const timeoutSpy = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(timeout.signal);
+  onTestFinished(() => timeoutSpy.mockRestore());
 
-  const answer = await ask(url, `/${token}/_config/size`);
+  const response = await ask(url, `/${token}/_config/size`);
 
-  expect(answer.status).toBe(503);
-  expect(limit).toHaveBeenCalledOnce();
-  expect(limit.mock.calls[0]?.[0]).toBeLessThan(5_000);
+  expect(response.status).toBe(503);
+  expect(timeoutSpy).toHaveBeenCalledOnce();
+  expect(timeoutSpy.mock.calls[0]?.[0]).toBeLessThan(5_000);
   await until(() => store.sockets.size === 0);
 });
 
@@ -102,27 +102,27 @@ it('aborts the response when the store aborts it', async () => {
 it.each(['before', 'after'])(
   'closes the store connection when the client disconnects %s the response head',
   async (when) => {
-    let isAsked = false;
-    const store = await storeThat((_request, response) => {
-      isAsked = true;
+    let hasRequest = false;
+    const store = await startCheckedStore((_request, response) => {
+      hasRequest = true;
       if (when === 'after') response.flushHeaders();
     });
     const { url } = await service({ etcd: store.url });
     const controller = new AbortController();
-    const waiting = fetch(`${url}/${token}?wait=true`, { signal: controller.signal });
-    await until(() => isAsked);
-    if (when === 'after') await waiting;
+    const longPoll = fetch(`${url}/${token}?wait=true`, { signal: controller.signal });
+    await until(() => hasRequest);
+    if (when === 'after') await longPoll;
 
     controller.abort();
 
-    if (when === 'before') await expect(waiting).rejects.toThrow();
+    if (when === 'before') await expect(longPoll).rejects.toThrow();
     await until(() => store.sockets.size === 0);
   },
 );
 
 it('ends an idle long poll with an empty body after five minutes, so that etcd polls again', async () => {
   const clock = new ManualClock();
-  const store = await storeThat((_request, response) => response.flushHeaders());
+  const store = await startCheckedStore((_request, response) => response.flushHeaders());
   const { url } = await service({ etcd: store.url, clock });
   const response = await open(url, `/${token}?wait=true`);
 
@@ -149,10 +149,10 @@ it.each([
 });
 
 it('fails to start if its port is in use', async () => {
-  const other = await service();
-  const { port } = new URL(other.url);
+  const firstService = await service();
+  const { port } = new URL(firstService.url);
 
-  const second = service({ listen: { host: '127.0.0.1', port: Number(port) } });
+  const secondService = service({ listen: { host: '127.0.0.1', port: Number(port) } });
 
-  await expect(second).rejects.toMatchObject({ code: 'E_DISCOVERY_LISTEN' });
+  await expect(secondService).rejects.toMatchObject({ code: 'E_DISCOVERY_LISTEN' });
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { readServiceConfig } from '../src/config.js';
 
-const read = (line: string, environment: Record<string, string> = {}): unknown => {
+const parseOrError = (line: string, environment: Record<string, string> = {}): unknown => {
   try {
     return readServiceConfig(line.split(' ').filter(Boolean), environment);
   } catch (error) {
@@ -11,7 +11,7 @@ const read = (line: string, environment: Record<string, string> = {}): unknown =
 };
 
 it("uses the original's defaults, with an embedded store", () => {
-  expect(read('')).toEqual({
+  expect(parseOrError('')).toEqual({
     listen: { host: '0.0.0.0', port: 8087 },
     plain: undefined,
     etcd: undefined,
@@ -26,8 +26,10 @@ it("uses the original's defaults, with an embedded store", () => {
 it('prefers a flag to its environment variable', () => {
   const environment = { DISC_ADDR: ':1', DISC_ETCD: 'http://e:1', DISC_HOST: 'http://h' };
 
-  expect(read('', environment)).toMatchObject({ listen: { port: 1 }, etcd: 'http://e:1' });
-  expect(read('-a [::1]:2 -e https://e:2 -h https://d.example/pre', environment)).toMatchObject({
+  expect(parseOrError('', environment)).toMatchObject({ listen: { port: 1 }, etcd: 'http://e:1' });
+  expect(
+    parseOrError('-a [::1]:2 -e https://e:2 -h https://d.example/pre', environment),
+  ).toMatchObject({
     listen: { host: '::1', port: 2 },
     etcd: 'https://e:2',
     host: 'https://d.example/pre',
@@ -35,7 +37,7 @@ it('prefers a flag to its environment variable', () => {
 });
 
 it('accepts several named tokens', () => {
-  expect(read('--token a_B-1=3 --token x=5')).toMatchObject({
+  expect(parseOrError('--token a_B-1=3 --token x=5')).toMatchObject({
     tokens: [
       { name: 'a_B-1', size: 3 },
       { name: 'x', size: 5 },
@@ -59,11 +61,11 @@ it.each([
   ['--plain-addr :80', 'requires TLS on --addr'],
   ['--cert-file /none --key-file /none', 'cannot read /none'],
   ['--bogus', '--bogus'],
-])('rejects %s', (line, why) => {
-  expect(read(line)).toContain(why);
-  expect(read(line)).toContain('See discovery-service --help');
+])('rejects %s', (line, message) => {
+  expect(parseOrError(line)).toContain(message);
+  expect(parseOrError(line)).toContain('See discovery-service --help');
 });
 
 it('returns no configuration for --help', () => {
-  expect(read('--help')).toBeUndefined();
+  expect(parseOrError('--help')).toBeUndefined();
 });

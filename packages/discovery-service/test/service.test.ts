@@ -8,14 +8,14 @@ import { ask, newToken, open, register, service, tempDir } from './support/world
 /** Tests that need only their own token share this service. */
 let url: string;
 beforeAll(async () => {
-  const undo: (() => void | Promise<void>)[] = [];
-  ({ url } = await service({}, (one) => undo.unshift(one)));
+  const cleanups: (() => void | Promise<void>)[] = [];
+  ({ url } = await service({}, (cleanup) => cleanups.unshift(cleanup)));
   return async () => {
-    for (const one of undo) await one();
+    for (const cleanup of cleanups) await cleanup();
   };
 });
 
-const seat = (n: number): string => `n${n}=http://10.0.0.${n}:2380`;
+const registrationValue = (n: number): string => `n${n}=http://10.0.0.${n}:2380`;
 
 describe('request paths', () => {
   it('accepts non-ASCII bytes, as terminals send them, on both listeners', async () => {
@@ -57,13 +57,13 @@ describe('/new', () => {
   });
 
   it("rejects invalid sizes, with Go's wording for syntax errors, and warns about even sizes", async () => {
-    const answers = [];
+    const responses = [];
     for (const size of ['abc', '3.5', '99999999999999999999', '0', '-1', '101']) {
       const { status, body: text } = await ask(url, `/new?size=${size}`);
-      answers.push(`${status} ${text}`);
+      responses.push(`${status} ${text}`);
     }
 
-    expect(answers).toEqual([
+    expect(responses).toEqual([
       '400 strconv.Atoi: parsing "abc": invalid syntax\n',
       '400 strconv.Atoi: parsing "3.5": invalid syntax\n',
       '400 strconv.Atoi: parsing "99999999999999999999": value out of range\n',
@@ -77,15 +77,15 @@ describe('/new', () => {
 
   it('builds the URL from --host, or from the Host header when listening on all addresses', async () => {
     const port = await freePort();
-    const named = await service({ host: 'https://discovery.test/' });
-    const all = await service({ listen: { host: '0.0.0.0', port } });
+    const withHostFlag = await service({ host: 'https://discovery.test/' });
+    const onAllAddresses = await service({ listen: { host: '0.0.0.0', port } });
     const headers = { Host: 'disc.example:80' };
 
-    const first = await ask(named.url, '/new', { headers });
+    const first = await ask(withHostFlag.url, '/new', { headers });
     const second = await ask(`http://127.0.0.1:${port}`, '/new', { headers });
 
     expect(first.body).toMatch(/^https:\/\/discovery\.test\/[0-9a-f]{32}$/);
-    expect([second.status, all.url]).toEqual([200, `http://0.0.0.0:${port}`]);
+    expect([second.status, onAllAddresses.url]).toEqual([200, `http://0.0.0.0:${port}`]);
     expect(second.body).toMatch(/^http:\/\/disc\.example:80\/[0-9a-f]{32}$/);
   });
 });
@@ -94,16 +94,18 @@ describe('token routes', () => {
   it('accepts each registration once, and lists registrations without _config', async () => {
     const token = await newToken(url);
 
-    const first = await register(url, token, 'a1', seat(1));
-    const again = await register(url, token, 'a1', seat(2));
+    const first = await register(url, token, 'a1', registrationValue(1));
+    const duplicate = await register(url, token, 'a1', registrationValue(2));
     const listing = await ask(url, `/${token}?recursive=true`);
 
-    expect([first.status, again.status]).toEqual([201, 412]);
-    expect(JSON.parse(again.body)).toMatchObject({ errorCode: 105 });
+    expect([first.status, duplicate.status]).toEqual([201, 412]);
+    expect(JSON.parse(duplicate.body)).toMatchObject({ errorCode: 105 });
     const { node } = JSON.parse(listing.body) as {
       node: { nodes: { key: string; value: string }[] };
     };
-    expect(node.nodes).toMatchObject([{ key: `/_etcd/registry/${token}/a1`, value: seat(1) }]);
+    expect(node.nodes).toMatchObject([
+      { key: `/_etcd/registry/${token}/a1`, value: registrationValue(1) },
+    ]);
     expect(Number(listing.headers['x-etcd-index'])).toBeGreaterThan(0);
   });
 
@@ -111,23 +113,23 @@ describe('token routes', () => {
     'never overwrites a registration, even with the query %j',
     async (query) => {
       const token = await newToken(url);
-      await register(url, token, 'a1', seat(1));
+      await register(url, token, 'a1', registrationValue(1));
 
-      const body = `value=${encodeURIComponent(seat(9))}&prevExist=true`;
+      const body = `value=${encodeURIComponent(registrationValue(9))}&prevExist=true`;
       await ask(url, `/${token}/a1${query}`, { method: 'PUT', body });
       const stored = await ask(url, `/${token}/a1`);
 
-      expect(JSON.parse(stored.body)).toMatchObject({ node: { value: seat(1) } });
+      expect(JSON.parse(stored.body)).toMatchObject({ node: { value: registrationValue(1) } });
     },
   );
 
   it('lets a member delete its registration', async () => {
     const token = await newToken(url);
-    await register(url, token, 'a1', seat(1));
+    await register(url, token, 'a1', registrationValue(1));
 
-    const gone = await ask(url, `/${token}/a1`, { method: 'DELETE' });
+    const deletion = await ask(url, `/${token}/a1`, { method: 'DELETE' });
 
-    expect([gone.status, (await ask(url, `/${token}/a1`)).status]).toEqual([200, 404]);
+    expect([deletion.status, (await ask(url, `/${token}/a1`)).status]).toEqual([200, 404]);
   });
 
   it('sends a long poll its head immediately and then the event, and replays past events', async () => {
@@ -136,27 +138,30 @@ describe('token routes', () => {
     const path = `/${token}?wait=true&recursive=true&waitIndex=${index + 1}`;
 
     const response = await open(url, path);
-    await register(url, token, 'b2', seat(2));
+    await register(url, token, 'b2', registrationValue(2));
     const live = await text(response);
-    const past = await ask(url, path);
+    const replayed = await ask(url, path);
 
-    expect(JSON.parse(live)).toMatchObject({ action: 'create', node: { value: seat(2) } });
-    expect(JSON.parse(past.body)).toEqual(JSON.parse(live));
+    expect(JSON.parse(live)).toMatchObject({
+      action: 'create',
+      node: { value: registrationValue(2) },
+    });
+    expect(JSON.parse(replayed.body)).toEqual(JSON.parse(live));
   });
 
   it.each([
-    ['_config', seat(1)],
+    ['_config', registrationValue(1)],
     ['_state', 'started'],
-    ['xyz', seat(1)],
+    ['xyz', registrationValue(1)],
     ['a1', 'no pair'],
     ['a1', 'n1=http://10.0.0.1'],
   ])('rejects PUT %s with the value %j', async (id, value) => {
     const token = await newToken(url);
 
-    const answer = await register(url, token, id, value);
+    const response = await register(url, token, id, value);
 
-    expect(answer.status).toBe(400);
-    expect(JSON.parse(answer.body)).toMatchObject({
+    expect(response.status).toBe(400);
+    expect(JSON.parse(response.body)).toMatchObject({
       message: expect.stringContaining('PUT /TOKEN') as string,
     });
   });
@@ -164,19 +169,21 @@ describe('token routes', () => {
   it("rejects deletion of the token's size", async () => {
     const token = await newToken(url);
 
-    const answer = await ask(url, `/${token}/_config?recursive=true`, { method: 'DELETE' });
+    const response = await ask(url, `/${token}/_config?recursive=true`, { method: 'DELETE' });
 
-    expect([answer.status, (await ask(url, `/${token}/_config/size`)).status]).toEqual([403, 200]);
+    expect([response.status, (await ask(url, `/${token}/_config/size`)).status]).toEqual([
+      403, 200,
+    ]);
   });
 
   it.each(['/..', '/.', '/..%2f..', '/%2e%2e', '/..%2fother', '/a%2fb', '/%2e%2e%2f%2e%2e%2f'])(
     'does not let the path %s escape the token',
-    async (steps) => {
+    async (suffix) => {
       const { url } = await service({ tokens: [{ name: 'secret', size: 3 }] });
       const token = await newToken(url);
 
-      const read = await ask(url, `/${token}${steps}?recursive=true`);
-      const remove = await ask(url, `/${token}${steps}?recursive=true&dir=true`, {
+      const read = await ask(url, `/${token}${suffix}?recursive=true`);
+      const remove = await ask(url, `/${token}${suffix}?recursive=true&dir=true`, {
         method: 'DELETE',
       });
 
@@ -188,16 +195,16 @@ describe('token routes', () => {
 
   it('returns 404 with JSON for reads and registrations of an unknown token', async () => {
     const token = 'f'.repeat(32);
-    const answers = [
+    const responses = [
       await ask(url, `/${token}`),
       await ask(url, `/${token}/_config/size`),
-      await register(url, token, 'a1', seat(1)),
+      await register(url, token, 'a1', registrationValue(1)),
       await ask(url, '/my-cluster'),
     ];
 
-    for (const answer of answers) {
-      expect(answer.status).toBe(404);
-      expect(JSON.parse(answer.body)).toMatchObject({ errorCode: 100 });
+    for (const response of responses) {
+      expect(response.status).toBe(404);
+      expect(JSON.parse(response.body)).toMatchObject({ errorCode: 100 });
     }
   });
 
@@ -206,22 +213,22 @@ describe('token routes', () => {
 
     await running.issue('my_cluster-1', 3);
     const size = await ask(running.url, '/my_cluster-1/_config/size');
-    const other = running.issue('my_cluster-1', 5);
+    const conflicting = running.issue('my_cluster-1', 5);
 
     expect(JSON.parse(size.body)).toMatchObject({ node: { value: '3' } });
-    await expect(other).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
+    await expect(conflicting).rejects.toMatchObject({ code: 'E_DISCOVERY_FLAGS' });
   });
 
   it('renders an HTML page with the missing and late members, and escapes their names', async () => {
     const token = await newToken(url, 1);
     const headers = { Accept: 'text/html,*/*' };
-    const before = await ask(url, `/${token}`, { headers });
+    const emptyPage = await ask(url, `/${token}`, { headers });
     await register(url, token, 'a1', '<b>=http://h:1');
-    await register(url, token, 'b2', seat(2));
+    await register(url, token, 'b2', registrationValue(2));
 
     const page = await ask(url, `/${token}`, { headers });
 
-    expect(before.body).toContain('Waiting for 1 more');
+    expect(emptyPage.body).toContain('Waiting for 1 more');
     expect(page.body).toContain('&lt;b&gt;=http://h:1');
     expect(page.body).toContain('<td>late</td><td>b2</td>');
     expect((await ask(url, '/nobody', { headers })).status).toBe(404);
@@ -231,15 +238,15 @@ describe('token routes', () => {
     const dataDir = join(tempDir(), 'data');
     const first = await service({ dataDir });
     const token = await newToken(first.url);
-    await register(first.url, token, 'a1', seat(1));
+    await register(first.url, token, 'a1', registrationValue(1));
     await first.close();
 
     const second = await service({ dataDir });
 
     expect(JSON.parse((await ask(second.url, `/${token}/a1`)).body)).toMatchObject({
-      node: { value: seat(1) },
+      node: { value: registrationValue(1) },
     });
-    expect((await register(second.url, token, 'a1', seat(1))).status).toBe(412);
+    expect((await register(second.url, token, 'a1', registrationValue(1))).status).toBe(412);
   });
 });
 
@@ -257,9 +264,9 @@ describe('other paths', () => {
     ['POST', '/sometoken/a1', 405, ''],
     ['GET', '/health', 200, 'OK'],
   ])('responds to %s %s with %d', async (method, path, status, text) => {
-    const answer = await ask(url, path, { method });
+    const response = await ask(url, path, { method });
 
-    expect([answer.status, answer.body]).toEqual([status, text]);
+    expect([response.status, response.body]).toEqual([status, text]);
   });
 
   it('counts requests in /metrics', async () => {

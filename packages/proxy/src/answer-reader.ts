@@ -41,11 +41,11 @@ export function mayLackPath({ status, length }: AnswerHead): boolean {
 const headEnd = Buffer.from('\r\n\r\n');
 const headBytesMax = 1024 * 1024;
 /** An interim (1xx) response is followed by the final response (RFC 9110, 15.2). */
-const interim = /^HTTP\/1\.1 1(?!01)\d\d(?: |\r)/;
-const statusLine = /^HTTP\/1\.([01]) ([2-5]\d\d)(?: .*)?$/;
+const interimStatusPattern = /^HTTP\/1\.1 1(?!01)\d\d(?: |\r)/;
+const statusLinePattern = /^HTTP\/1\.([01]) ([2-5]\d\d)(?: .*)?$/;
 /** Node's server accepts the same characters. */
-const headerLine = /^([!#$%&'*+.^_`|~\w-]+):[\t -~\x80-\xff]*$/;
-const chunkLine = /^([0-9a-f]{1,12})[ \t]*(?:;[^\r\n]*)?$/i;
+const headerLinePattern = /^([!#$%&'*+.^_`|~\w-]+):[\t -~\x80-\xff]*$/;
+const chunkSizePattern = /^([0-9a-f]{1,12})[ \t]*(?:;[^\r\n]*)?$/i;
 const noBytes: Buffer = Buffer.alloc(0);
 const lineFeed = 10;
 
@@ -54,12 +54,12 @@ export class AnswerReader {
   /** The bytes that followed the end of the response. */
   rest = noBytes;
   readonly #hasBody: boolean;
-  #begun = noBytes;
+  #partialHead = noBytes;
   #hasHead = false;
   /** The number of body bytes still to come, or Infinity if the body lasts until the connection closes. */
-  #left = 0;
-  #chunks: Chunks | undefined;
-  #keeps = true;
+  #bytesRemaining = 0;
+  #chunkedDecoder: ChunkedDecoder | undefined;
+  #isKeepAlive = true;
 
   constructor(method: string) {
     this.#hasBody = method !== 'HEAD';
@@ -67,130 +67,139 @@ export class AnswerReader {
 
   /** Whether closing the connection marks the end of the response. */
   get isEndless(): boolean {
-    return this.#left === Infinity;
+    return this.#bytesRemaining === Infinity;
   }
 
   /** Whether the connection can be reused for another request. */
   get keeps(): boolean {
-    return this.#keeps;
+    return this.#isKeepAlive;
   }
 
   /** Throws `AnswerError` if the bytes are not a valid response. */
   read(bytes: Buffer): Piece {
     if (this.#hasHead) return this.#readBody(undefined, bytes);
-    const all = this.#begun.length === 0 ? bytes : Buffer.concat([this.#begun, bytes]);
-    const end = all.indexOf(headEnd);
+    const buffered =
+      this.#partialHead.length === 0 ? bytes : Buffer.concat([this.#partialHead, bytes]);
+    const end = buffered.indexOf(headEnd);
     if (end < 0) {
-      if (all.length > headBytesMax) throw malformed('its headers are too long');
-      this.#begun = all;
+      if (buffered.length > headBytesMax) throw malformedError('its headers are too long');
+      this.#partialHead = buffered;
       return { head: undefined, body: noBytes, isOver: false };
     }
-    if (interim.test(all.toString('latin1', 0, 16))) {
-      this.#begun = noBytes;
-      return this.read(all.subarray(end + headEnd.length));
+    if (interimStatusPattern.test(buffered.toString('latin1', 0, 16))) {
+      this.#partialHead = noBytes;
+      return this.read(buffered.subarray(end + headEnd.length));
     }
     this.#hasHead = true;
-    const head = this.#readHead(all.toString('latin1', 0, end));
-    return this.#readBody(head, all.subarray(end + headEnd.length));
+    const head = this.#readHead(buffered.toString('latin1', 0, end));
+    return this.#readBody(head, buffered.subarray(end + headEnd.length));
   }
 
   #readBody(head: AnswerHead | undefined, bytes: Buffer): Piece {
-    if (this.#chunks !== undefined) {
-      const { body, end } = this.#chunks.read(bytes);
+    if (this.#chunkedDecoder !== undefined) {
+      const { body, end } = this.#chunkedDecoder.read(bytes);
       if (end !== undefined) this.rest = bytes.subarray(end);
       return { head, body, isOver: end !== undefined };
     }
-    const body = bytes.subarray(0, this.#left);
-    this.#left -= body.length;
+    const body = bytes.subarray(0, this.#bytesRemaining);
+    this.#bytesRemaining -= body.length;
     if (body.length < bytes.length) this.rest = bytes.subarray(body.length);
-    return { head, body, isOver: this.#left === 0 };
+    return { head, body, isOver: this.#bytesRemaining === 0 };
   }
 
   #readHead(text: string): AnswerHead {
-    const [first = '', ...lines] = text.split('\r\n');
-    const [, version, code = ''] = statusLine.exec(first) ?? [];
-    if (version === undefined) throw malformed('its status line is invalid or unsupported');
-    let kept = '';
-    const own = new Map<string, string>();
+    const [statusLine = '', ...lines] = text.split('\r\n');
+    const [, version, code = ''] = statusLinePattern.exec(statusLine) ?? [];
+    if (version === undefined) throw malformedError('its status line is invalid or unsupported');
+    let forwardedLines = '';
+    const connectionHeaders = new Map<string, string>();
     for (const line of lines) {
-      const name = headerLine.exec(line)?.[1]?.toLowerCase();
-      if (name === undefined) throw malformed('a header is malformed');
-      const isOwn = hopByHop.has(name);
-      if (!isOwn) kept += `${line}\r\n`;
-      if (!isOwn && name !== 'content-length') continue;
+      const name = headerLinePattern.exec(line)?.[1]?.toLowerCase();
+      if (name === undefined) throw malformedError('a header is malformed');
+      const isHopByHop = hopByHop.has(name);
+      if (!isHopByHop) forwardedLines += `${line}\r\n`;
+      if (!isHopByHop && name !== 'content-length') continue;
       const value = line.slice(name.length + 1).trim();
-      const before = own.get(name);
-      own.set(name, before === undefined ? value : `${before}, ${value}`);
+      const previous = connectionHeaders.get(name);
+      connectionHeaders.set(name, previous === undefined ? value : `${previous}, ${value}`);
     }
-    const named = namesIn(own.get('connection'));
-    const length = own.get('content-length');
-    this.#keeps = version === '1' && !named.includes('close');
-    this.#findEnd(Number(code), length, own.get('transfer-encoding'));
-    return { status: Number(code), lines: without(kept, named), length };
+    const connectionOptions = namesIn(connectionHeaders.get('connection'));
+    const length = connectionHeaders.get('content-length');
+    this.#isKeepAlive = version === '1' && !connectionOptions.includes('close');
+    this.#selectFraming(Number(code), length, connectionHeaders.get('transfer-encoding'));
+    return {
+      status: Number(code),
+      lines: removeHeaders(forwardedLines, connectionOptions),
+      length,
+    };
   }
 
-  #findEnd(status: number, length: string | undefined, coding: string | undefined): void {
+  #selectFraming(
+    status: number,
+    length: string | undefined,
+    transferEncoding: string | undefined,
+  ): void {
     if (!this.#hasBody || status === 204 || status === 304) return;
-    if (coding !== undefined) {
-      if (coding.toLowerCase() !== 'chunked' || length !== undefined)
-        throw malformed('its Transfer-Encoding is unsupported');
-      this.#chunks = new Chunks();
+    if (transferEncoding !== undefined) {
+      if (transferEncoding.toLowerCase() !== 'chunked' || length !== undefined)
+        throw malformedError('its Transfer-Encoding is unsupported');
+      this.#chunkedDecoder = new ChunkedDecoder();
     } else if (length !== undefined) {
-      if (!/^\d{1,15}$/.test(length)) throw malformed('its Content-Length is not a number');
-      this.#left = Number(length);
+      if (!/^\d{1,15}$/.test(length)) throw malformedError('its Content-Length is not a number');
+      this.#bytesRemaining = Number(length);
     } else {
-      this.#left = Infinity;
-      this.#keeps = false;
+      this.#bytesRemaining = Infinity;
+      this.#isKeepAlive = false;
     }
   }
 }
 
 /** Decodes a body in chunked transfer encoding. */
-class Chunks {
+class ChunkedDecoder {
   /** What is expected next: a chunk's size, its data, the CRLF after the data, or the trailer. */
-  #next: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
-  #left = 0;
+  #state: 'size' | 'bytes' | 'end' | 'trailer' = 'size';
+  #bytesRemaining = 0;
   #line = '';
 
   /** Returns the body data in `bytes`, and the offset at which the body ends if it ends there. */
   read(bytes: Buffer): { readonly body: Buffer; readonly end: number | undefined } {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let end: number | undefined;
-    for (let at = 0; at < bytes.length && end === undefined;) {
-      if (this.#next === 'bytes') {
-        const piece = bytes.subarray(at, at + this.#left);
-        pieces.push(piece);
-        at += piece.length;
-        this.#left -= piece.length;
-        if (this.#left === 0) this.#next = 'end';
+    for (let offset = 0; offset < bytes.length && end === undefined;) {
+      if (this.#state === 'bytes') {
+        const chunk = bytes.subarray(offset, offset + this.#bytesRemaining);
+        chunks.push(chunk);
+        offset += chunk.length;
+        this.#bytesRemaining -= chunk.length;
+        if (this.#bytesRemaining === 0) this.#state = 'end';
         continue;
       }
-      const lineEnd = bytes.indexOf(lineFeed, at) + 1;
-      this.#line += bytes.toString('latin1', at, lineEnd === 0 ? bytes.length : lineEnd);
-      if (this.#line.length > headBytesMax) throw malformed('a line is too long');
+      const lineEnd = bytes.indexOf(lineFeed, offset) + 1;
+      this.#line += bytes.toString('latin1', offset, lineEnd === 0 ? bytes.length : lineEnd);
+      if (this.#line.length > headBytesMax) throw malformedError('a line is too long');
       if (lineEnd === 0) break;
-      at = lineEnd;
+      offset = lineEnd;
       const line = this.#line;
       this.#line = '';
-      if (!line.endsWith('\r\n')) throw malformed('a line does not end with CRLF');
-      if (this.#takes(line.slice(0, -2))) end = at;
+      if (!line.endsWith('\r\n')) throw malformedError('a line does not end with CRLF');
+      if (this.#consumeLine(line.slice(0, -2))) end = offset;
     }
-    const [first = noBytes] = pieces;
-    return { body: pieces.length > 1 ? Buffer.concat(pieces) : first, end };
+    const [first = noBytes] = chunks;
+    return { body: chunks.length > 1 ? Buffer.concat(chunks) : first, end };
   }
 
   /** Returns true if this is the last line of the body. */
-  #takes(line: string): boolean {
-    if (this.#next === 'trailer') return line === '';
-    if (this.#next === 'end') {
-      if (line !== '') throw malformed('a chunk is longer than its declared size');
-      this.#next = 'size';
+  #consumeLine(line: string): boolean {
+    if (this.#state === 'trailer') return line === '';
+    if (this.#state === 'end') {
+      if (line !== '') throw malformedError('a chunk is longer than its declared size');
+      this.#state = 'size';
       return false;
     }
-    const size = chunkLine.exec(line)?.[1];
-    if (size === undefined) throw malformed('a chunk has no size');
-    this.#left = Number.parseInt(size, 16);
-    this.#next = this.#left === 0 ? 'trailer' : 'bytes';
+    const size = chunkSizePattern.exec(line)?.[1];
+    if (size === undefined) throw malformedError('a chunk has no size');
+    this.#bytesRemaining = Number.parseInt(size, 16);
+    this.#state = this.#bytesRemaining === 0 ? 'trailer' : 'bytes';
     return false;
   }
 }
@@ -202,8 +211,8 @@ export function namesIn(connection: string | undefined): readonly string[] {
 }
 
 /** Removes the headers that a Connection header lists. */
-function without(lines: string, named: readonly string[]): string {
-  const names = named.filter((name) => name !== 'close' && !hopByHop.has(name));
+function removeHeaders(lines: string, connectionOptions: readonly string[]): string {
+  const names = connectionOptions.filter((name) => name !== 'close' && !hopByHop.has(name));
   if (names.length === 0) return lines;
   const isKept = (line: string): boolean =>
     !names.includes(line.split(':', 1)[0]?.toLowerCase() ?? '');
@@ -213,6 +222,6 @@ function without(lines: string, named: readonly string[]): string {
     .join('');
 }
 
-function malformed(why: string): AnswerError {
-  return new AnswerError('E_PROXY_ANSWER', `cannot forward the response: ${why}`);
+function malformedError(reason: string): AnswerError {
+  return new AnswerError('E_PROXY_ANSWER', `cannot forward the response: ${reason}`);
 }

@@ -22,7 +22,7 @@ export interface Client {
   /** Called if the client disconnects before it has received its response. */
   onGone: (() => void) | undefined;
   /** Writes a chunk of the response. If it returns false, the next chunk must wait until `onDrain` is called. */
-  pass(piece: Piece, go: () => void): boolean;
+  pass(chunk: Piece, onDrain: () => void): boolean;
   /** Closes the connection because the response cannot be completed. */
   breakOff(): void;
 }
@@ -42,10 +42,10 @@ export class NodeClient implements Client {
     return this.#response.destroyed;
   }
 
-  pass({ head, body, isOver }: Piece, go: () => void): boolean {
+  pass({ head, body, isOver: isLast }: Piece, onDrain: () => void): boolean {
     const response = this.#response;
-    if (head !== undefined) response.writeHead(head.status, pairsOf(head.lines));
-    if (isOver) {
+    if (head !== undefined) response.writeHead(head.status, toRawHeaders(head.lines));
+    if (isLast) {
       // Passing a string makes Node send the body in the same write as the head.
       response.end(body.toString('latin1'), 'latin1');
       return true;
@@ -54,9 +54,9 @@ export class NodeClient implements Client {
       if (head !== undefined) response.flushHeaders();
       return true;
     }
-    const isRead = response.write(body);
-    if (!isRead) response.once('drain', go);
-    return isRead;
+    const isFlushed = response.write(body);
+    if (!isFlushed) response.once('drain', onDrain);
+    return isFlushed;
   }
 
   breakOff(): void {
@@ -65,7 +65,7 @@ export class NodeClient implements Client {
 }
 
 /** Converts header lines to a flat list of alternating names and values. */
-function pairsOf(lines: string): string[] {
+function toRawHeaders(lines: string): string[] {
   return lines.split('\r\n').flatMap((line) => {
     const colon = line.indexOf(':');
     return colon < 0 ? [] : [line.slice(0, colon), line.slice(colon + 1).trim()];
@@ -81,7 +81,7 @@ export type PlainService = {
   readonly answer: (request: WholeRequest, client: Client) => void;
 };
 
-const requests = new WholeRequests();
+const fastPathParser = new WholeRequests();
 
 /**
  * A client connection on the fast path. Data that arrives while a request is in flight stays in the
@@ -93,90 +93,90 @@ export class PlainClient implements Client {
   onGone: (() => void) | undefined;
   readonly #service: PlainService;
   readonly #socket: Socket;
-  readonly #toNode: (socket: Socket) => void;
-  #isAsking = false;
+  readonly #toNodeServer: (socket: Socket) => void;
+  #isRequestPending = false;
   #isChunked = false;
-  #isLast = false;
+  #isLastResponse = false;
 
   /** Serves `socket`, starting with `firstBytes`, until a request arrives that must go to `toNodeServer`. */
   constructor(
     service: PlainService,
     socket: Socket,
-    toNode: (socket: Socket) => void,
+    toNodeServer: (socket: Socket) => void,
     firstBytes: Buffer,
   ) {
     this.address = socket.remoteAddress ?? '';
     this.#service = service;
     this.#socket = socket;
-    this.#toNode = toNode;
+    this.#toNodeServer = toNodeServer;
     socket.on('data', this.#onData);
     socket.on('end', this.#onEnd);
     socket.on('error', this.#onError);
-    socket.on('close', this.#onLeft);
+    socket.on('close', this.#onDisconnect);
     this.#onData(firstBytes);
   }
 
   readonly #onData = (bytes: Buffer): void => {
     const socket = this.#socket;
-    if (this.#isAsking) {
+    if (this.#isRequestPending) {
       socket.pause();
       socket.unshift(bytes);
       return;
     }
-    const { isReadonly, clients, answer } = this.#service;
-    const request = requests.read(bytes, socket);
-    const isRefused = isReadonly && request?.method !== 'GET';
-    if (request === undefined || request.length < bytes.length || isRefused) {
-      this.#leave(bytes);
+    const { isReadonly, clients, answer: handleRequest } = this.#service;
+    const request = fastPathParser.read(bytes, socket);
+    const isRejected = isReadonly && request?.method !== 'GET';
+    if (request === undefined || request.length < bytes.length || isRejected) {
+      this.#fallBackToNode(bytes);
       return;
     }
-    this.#isAsking = true;
+    this.#isRequestPending = true;
     clients.keep(socket);
-    answer(request, this);
+    handleRequest(request, this);
   };
 
-  pass({ head, body, isOver }: Piece, go: () => void): boolean {
+  pass({ head, body, isOver: isLast }: Piece, onDrain: () => void): boolean {
     const socket = this.#socket;
-    let before = head === undefined ? '' : this.#headOf(head);
-    let behind = '';
+    let prefix = head === undefined ? '' : this.#formatHead(head);
+    let suffix = '';
     if (this.#isChunked) {
-      if (body.length > 0) [before, behind] = [`${before}${body.length.toString(16)}\r\n`, '\r\n'];
-      if (isOver) behind += '0\r\n\r\n';
+      if (body.length > 0) [prefix, suffix] = [`${prefix}${body.length.toString(16)}\r\n`, '\r\n'];
+      if (isLast) suffix += '0\r\n\r\n';
     }
-    const isRead = socket.write(before + body.toString('latin1') + behind, 'latin1');
-    if (isOver) this.#goOn(isRead);
-    else if (!isRead) socket.once('drain', go);
-    return isRead;
+    const isFlushed = socket.write(prefix + body.toString('latin1') + suffix, 'latin1');
+    if (isLast) this.#finishResponse(isFlushed);
+    else if (!isFlushed) socket.once('drain', onDrain);
+    return isFlushed;
   }
 
-  #headOf({ status, lines, length }: AnswerHead): string {
-    this.#isLast = this.#service.isClosing;
+  #formatHead({ status, lines, length }: AnswerHead): string {
+    this.#isLastResponse = this.#service.isClosing;
     this.#isChunked = length === undefined && status !== 204 && status !== 304;
     let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines}`;
     if (this.#isChunked) text += 'Transfer-Encoding: chunked\r\n';
-    return `${text}Connection: ${this.#isLast ? 'close' : 'keep-alive'}\r\n\r\n`;
+    return `${text}Connection: ${this.#isLastResponse ? 'close' : 'keep-alive'}\r\n\r\n`;
   }
 
   /**
    * Called after a response has been written. `isFlushed` says whether the socket accepted it
    * without backpressure.
    */
-  #goOn(isRead: boolean): void {
+  #finishResponse(isFlushed: boolean): void {
     const socket = this.#socket;
-    this.#isAsking = false;
-    if (this.#isLast) {
+    this.#isRequestPending = false;
+    if (this.#isLastResponse) {
       // Ignore any further requests.
       socket.off('data', this.#onData);
       socket.destroySoon();
     }
-    if (isRead) this.#onRead();
+    if (isFlushed) this.#onFlushed();
     else {
       socket.pause();
-      socket.once('drain', this.#onRead);
+      socket.once('drain', this.#onFlushed);
     }
   }
 
-  readonly #onRead = (): void => {
+  readonly #onFlushed = (): void => {
     this.#service.clients.answered(this.#socket);
     this.#socket.resume();
   };
@@ -187,7 +187,7 @@ export class PlainClient implements Client {
 
   readonly #onEnd = (): void => {
     // Like Node's server, treat a client that half-closes as disconnected.
-    this.#onLeft();
+    this.#onDisconnect();
     this.#socket.end();
   };
 
@@ -195,17 +195,17 @@ export class PlainClient implements Client {
     this.#socket.destroy();
   };
 
-  readonly #onLeft = (): void => {
+  readonly #onDisconnect = (): void => {
     this.isGone = true;
     this.onGone?.();
   };
 
-  #leave(bytes: Buffer): void {
+  #fallBackToNode(bytes: Buffer): void {
     const socket = this.#socket;
     socket.off('data', this.#onData);
     socket.off('end', this.#onEnd);
     socket.off('error', this.#onError);
-    socket.off('close', this.#onLeft);
-    giveToNode(socket, bytes, this.#toNode);
+    socket.off('close', this.#onDisconnect);
+    giveToNode(socket, bytes, this.#toNodeServer);
   }
 }

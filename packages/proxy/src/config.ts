@@ -24,7 +24,7 @@ import { proxyFlags, readProxy } from './flags.js';
 
 type Row = readonly [name: string, kind: FlagKind, fallback: string, help: string];
 
-function group(title: string, rows: readonly Row[]): readonly Flag[] {
+function flagGroup(title: string, rows: readonly Row[]): readonly Flag[] {
   return rows.map(([name, kind, fallback, help]) => ({ name, kind, fallback, help, group: title }));
 }
 
@@ -59,7 +59,7 @@ export const etcdProxy: Program = {
   version: '2.3.8',
   defaults: '2.3',
   flags: [
-    ...group('clustering', [
+    ...flagGroup('clustering', [
       [
         'initial-cluster',
         'text',
@@ -85,7 +85,7 @@ export const etcdProxy: Program = {
           }
         : flag,
     ),
-    ...group('proxy', [
+    ...flagGroup('proxy', [
       [
         'listen-client-urls',
         'urls',
@@ -95,7 +95,7 @@ export const etcdProxy: Program = {
       ['data-dir', 'text', '', 'directory in which the member list is saved (default NAME.etcd)'],
       ['name', 'text', 'default', 'name used for the default data directory'],
     ]),
-    ...group('security', [
+    ...flagGroup('security', [
       ['cert-file', 'text', '', 'TLS certificate file for client connections'],
       ['key-file', 'text', '', 'TLS key file for client connections'],
       ['client-cert-auth', 'boolean', 'false', 'require client certificates'],
@@ -106,34 +106,34 @@ export const etcdProxy: Program = {
       ['peer-trusted-ca-file', 'text', '', 'CA file for verifying member certificates'],
       ['peer-ca-file', 'text', '', 'deprecated: same as peer-trusted-ca-file'],
     ]),
-    ...group('logging', [
+    ...flagGroup('logging', [
       ['debug', 'boolean', 'false', 'log at debug level'],
       ['log-package-levels', 'text', '', 'log level for each package, such as etcdmain=WARNING'],
     ]),
     ...memberFlags,
-    ...group('version', [['version', 'boolean', 'false', 'print the version and exit']]),
+    ...flagGroup('version', [['version', 'boolean', 'false', 'print the version and exit']]),
   ],
   refused: [],
   ignored: [],
   legacyAddresses: new Map(),
 };
 
-export type ProxyConfig = Readonly<ReturnType<typeof convert>>;
+export type ProxyConfig = Readonly<ReturnType<typeof toProxyConfig>>;
 
 /** Returns the configuration, or the output and exit code for help, the version and invalid flags. */
 export function readProxyConfig(
-  words: readonly string[],
+  args: readonly string[],
   environment: Environment,
 ): FlagsResult<ProxyConfig> {
-  return readFlags({ program: etcdProxy, words, environment }, (collected) => {
-    const config = convert(collected);
+  return readFlags({ program: etcdProxy, words: args, environment }, (collected) => {
+    const config = toProxyConfig(collected);
     checkBootstrapFlags(collected.given, config);
-    checkStart(config);
+    checkCanStart(config);
     return config;
   });
 }
 
-function convert(collected: Collected) {
+function toProxyConfig(collected: Collected) {
   const settings = settingsIn(collected);
   const { text, optional } = settings;
   const warnings = [...collected.warnings];
@@ -158,7 +158,7 @@ function convert(collected: Collected) {
  * Rejects a member's data directory, with which etcd2 would start as a member, and a missing
  * cluster, for which etcd2 would wait on localhost.
  */
-function checkStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyConfig): void {
+function checkCanStart({ dataDir, initialCluster, discovery, discoverySrv }: ProxyConfig): void {
   if (existsSync(join(dataDir, 'member'))) {
     throw new Refused(
       1,

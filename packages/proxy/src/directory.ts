@@ -21,12 +21,12 @@ export class ProxyError extends CodedError<'E_PROXY_DATA' | 'E_PROXY_LISTEN'> {}
 
 const fetchTimeoutMs = 10_000;
 /** The refresh interval while no endpoint is known, or a member has not published its client URLs yet. */
-const impatientMs = 100;
+const fastRefreshMs = 100;
 /**
  * The refresh delay after an endpoint fails, since the membership may have changed. Also limits how
  * often failures cause a refresh.
  */
-const afterFailureMs = 500;
+const refreshAfterFailureMs = 500;
 
 export type DirectoryOptions = {
   readonly dataDir: string;
@@ -53,17 +53,17 @@ export class Directory {
   #clusterId: string | undefined;
   #timer: Timer | undefined;
   /** Whether a member in the latest list has not published a client URL yet. */
-  #incomplete = false;
-  #soon = false;
-  readonly #examined = new Set<string>();
+  #hasUnpublishedMember = false;
+  #isRefreshRequested = false;
+  readonly #diagnosedUrls = new Set<string>();
   readonly #closing = new AbortController();
 
   /** Throws ProxyError when the data directory cannot be used. */
   constructor(options: DirectoryOptions) {
     this.#options = options;
     this.#file = peersFile(options.dataDir);
-    this.#peerUrls = this.#remembered() ?? options.peerUrls;
-    this.#remember(this.#peerUrls);
+    this.#peerUrls = this.#loadPeerUrls() ?? options.peerUrls;
+    this.#savePeerUrls(this.#peerUrls);
   }
 
   /** Refreshes now, and then periodically. */
@@ -74,10 +74,10 @@ export class Directory {
 
   /** Fetches the member list from the peers. Keeps the current list if no peer responds. Never rejects. */
   async refresh(): Promise<void> {
-    const { dialling, endpoints, logger } = this.#options;
+    const { dialling: dialOptions, endpoints, logger } = this.#options;
     const { signal } = this.#closing;
-    const ask = { timeoutMs: fetchTimeoutMs, ...dialling, signal };
-    const cluster = await fetchCluster(this.#peerUrls, ask);
+    const fetchOptions = { timeoutMs: fetchTimeoutMs, ...dialOptions, signal };
+    const cluster = await fetchCluster(this.#peerUrls, fetchOptions);
     if (signal.aborted) return;
     if (cluster === undefined) {
       if (endpoints.size === 0) {
@@ -98,17 +98,17 @@ export class Directory {
       );
       return;
     }
-    this.#incomplete = cluster.members.some((member) => member.clientUrls.length === 0);
+    this.#hasUnpublishedMember = cluster.members.some((member) => member.clientUrls.length === 0);
     const urls = cluster.members.flatMap((member) => member.clientUrls);
-    const before = endpoints.size;
-    const after = endpoints.refresh(urls.filter((url) => this.#isUsable(url)));
-    if (before === 0 && after > 0) logger.info('proxy: endpoints found', { urls });
+    const sizeBefore = endpoints.size;
+    const sizeAfter = endpoints.refresh(urls.filter((url) => this.#isUsable(url)));
+    if (sizeBefore === 0 && sizeAfter > 0) logger.info('proxy: endpoints found', { urls });
     const peerUrls = [...new Set(cluster.members.flatMap((member) => member.peerUrls))].sort();
     if (peerUrls.length === 0 || peerUrls.join() === this.#peerUrls.join()) return;
     logger.info('proxy: updated peer urls', { from: this.#peerUrls, to: peerUrls });
     this.#peerUrls = peerUrls;
     try {
-      this.#remember(peerUrls);
+      this.#savePeerUrls(peerUrls);
     } catch (error) {
       // The proxy still has the members in memory, and tries to save again at the next change.
       logger.error('proxy: cannot save the peer list', { error: errorMessage(error) });
@@ -116,12 +116,12 @@ export class Directory {
   }
 
   #isUsable(url: string): boolean {
-    const { isOwn, logger } = this.#options;
+    const { isOwn: isSelf, logger } = this.#options;
     if (!/^https?:\/\/[^/]/.test(url)) {
       logger.warn('proxy: a member advertises a URL that this proxy cannot dial', { url });
       return false;
     }
-    if (!isOwn(url)) return true;
+    if (!isSelf(url)) return true;
     logger.warn('proxy: a member advertises an address that points back to this proxy', { url });
     return false;
   }
@@ -131,23 +131,24 @@ export class Directory {
    * lacks the v2 API, and logs the reason.
    */
   async examine(url: string): Promise<void> {
-    if (this.#examined.has(url)) return;
-    this.#examined.add(url);
-    const { dialling, logger } = this.#options;
-    const connections = new Connections(dialling);
+    if (this.#diagnosedUrls.has(url)) return;
+    this.#diagnosedUrls.add(url);
+    const { dialling: dialOptions, logger } = this.#options;
+    const connections = new Connections(dialOptions);
     const { signal } = this.#closing;
     const request = { method: 'GET', path: '/v2/members', timeoutMs: fetchTimeoutMs } as const;
-    const asked = await connections.exchange(url, { ...request, signal });
-    const isSilent = asked.ok && isUnknownPath(asked.answer);
-    const why = isSilent ? await whyWithoutV2(connections, url, signal) : undefined;
+    const result = await connections.exchange(url, { ...request, signal });
+    const lacksV2 = result.ok && isUnknownPath(result.answer);
+    const reason = lacksV2 ? await whyWithoutV2(connections, url, signal) : undefined;
     connections.close();
-    if (why !== undefined) logger.error('proxy: a member cannot serve clients', { url, why });
+    if (reason !== undefined)
+      logger.error('proxy: a member cannot serve clients', { url, why: reason });
   }
 
   /** Schedules an early refresh because an endpoint has failed. */
   refreshSoon(): void {
-    if (this.#closing.signal.aborted || this.#soon) return;
-    this.#soon = true;
+    if (this.#closing.signal.aborted || this.#isRefreshRequested) return;
+    this.#isRefreshRequested = true;
     this.#schedule();
   }
 
@@ -159,17 +160,21 @@ export class Directory {
   #schedule(): void {
     if (this.#closing.signal.aborted) return;
     const { endpoints, refreshIntervalMs, clock } = this.#options;
-    const impatient = endpoints.size === 0 || this.#incomplete;
-    const wantedMs = impatient ? impatientMs : this.#soon ? afterFailureMs : refreshIntervalMs;
+    const needsFastRefresh = endpoints.size === 0 || this.#hasUnpublishedMember;
+    const delayMs = needsFastRefresh
+      ? fastRefreshMs
+      : this.#isRefreshRequested
+        ? refreshAfterFailureMs
+        : refreshIntervalMs;
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(Math.min(wantedMs, refreshIntervalMs), () => {
-      this.#soon = false;
+    this.#timer = clock.setTimer(Math.min(delayMs, refreshIntervalMs), () => {
+      this.#isRefreshRequested = false;
       void this.refresh().finally(() => this.#schedule());
     });
   }
 
   /** Returns undefined if there is no file, or if its list is empty and would leave the proxy without peers. */
-  #remembered(): readonly string[] | undefined {
+  #loadPeerUrls(): readonly string[] | undefined {
     if (!existsSync(this.#file)) return undefined;
     try {
       // Match the field name case-insensitively, as etcd does.
@@ -188,7 +193,7 @@ export class Directory {
     }
   }
 
-  #remember(peerUrls: readonly string[]): void {
+  #savePeerUrls(peerUrls: readonly string[]): void {
     try {
       mkdirSync(join(this.#options.dataDir, 'proxy'), { recursive: true, mode: 0o700 });
       const text = JSON.stringify({ PeerURLs: peerUrls });

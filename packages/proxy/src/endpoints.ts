@@ -7,7 +7,7 @@ type Endpoint = { readonly url: string; unavailableUntil: number };
 export class Endpoints {
   readonly #failureWaitMs: number;
   #list: Endpoint[] = [];
-  #turn = 0;
+  #rotation = 0;
 
   constructor(failureWaitMs: number) {
     this.#failureWaitMs = failureWaitMs;
@@ -23,8 +23,8 @@ export class Endpoints {
    */
   refresh(urls: readonly string[]): number {
     if (urls.length === 0) return this.#list.length;
-    const known = new Map(this.#list.map((endpoint) => [endpoint.url, endpoint]));
-    this.#list = [...new Set(urls)].map((url) => known.get(url) ?? { url, unavailableUntil: 0 });
+    const existing = new Map(this.#list.map((endpoint) => [endpoint.url, endpoint]));
+    this.#list = [...new Set(urls)].map((url) => existing.get(url) ?? { url, unavailableUntil: 0 });
     return this.#list.length;
   }
 
@@ -32,14 +32,14 @@ export class Endpoints {
    * Returns the endpoints to try at `now` (monotonic ms). The list starts with `preferred` if that
    * is available, and otherwise with the next in the rotation.
    */
-  available(now: number, first?: string): readonly string[] {
+  available(now: number, preferred?: string): readonly string[] {
     const urls = this.#list
       .filter((endpoint) => endpoint.unavailableUntil <= now)
       .map((endpoint) => endpoint.url);
     if (urls.length === 0) return urls;
-    let at = first === undefined ? -1 : urls.indexOf(first);
-    if (at < 0) at = this.#turn = (this.#turn + 1) % urls.length;
-    return [...urls.slice(at), ...urls.slice(0, at)];
+    let start = preferred === undefined ? -1 : urls.indexOf(preferred);
+    if (start < 0) start = this.#rotation = (this.#rotation + 1) % urls.length;
+    return [...urls.slice(start), ...urls.slice(0, start)];
   }
 
   /** Returns the available endpoints for display, without advancing the rotation. */
@@ -50,7 +50,7 @@ export class Endpoints {
   }
 
   failed(url: string, now: number): void {
-    const endpoint = this.#list.find((one) => one.url === url);
+    const endpoint = this.#list.find((candidate) => candidate.url === url);
     if (endpoint !== undefined) endpoint.unavailableUntil = now + this.#failureWaitMs;
   }
 }

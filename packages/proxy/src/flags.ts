@@ -1,7 +1,7 @@
 // The `--proxy*` flags. Every etcd2 process loads this file, so it imports none of the proxy's code.
 import type { Flag, Settings } from '@corral/server-kit';
 
-function milliseconds(name: string, fallback: string, help: string): Flag {
+function millisecondsFlag(name: string, fallback: string, help: string): Flag {
   return { name, kind: 'number', fallback, help, group: 'proxy' };
 }
 
@@ -14,15 +14,19 @@ export const proxyFlags: readonly Flag[] = [
     choices: ['off', 'readonly', 'on'],
     group: 'proxy',
   },
-  milliseconds('proxy-failure-wait', '5000', 'milliseconds for which a failed endpoint is skipped'),
-  milliseconds(
+  millisecondsFlag(
+    'proxy-failure-wait',
+    '5000',
+    'milliseconds for which a failed endpoint is skipped',
+  ),
+  millisecondsFlag(
     'proxy-refresh-interval',
     '30000',
     'milliseconds between refreshes of the endpoint list',
   ),
-  milliseconds('proxy-dial-timeout', '1000', 'dial timeout in milliseconds (0 = none)'),
-  milliseconds('proxy-write-timeout', '5000', 'write timeout in milliseconds (0 = none)'),
-  milliseconds(
+  millisecondsFlag('proxy-dial-timeout', '1000', 'dial timeout in milliseconds (0 = none)'),
+  millisecondsFlag('proxy-write-timeout', '5000', 'write timeout in milliseconds (0 = none)'),
+  millisecondsFlag(
     'proxy-read-timeout',
     '0',
     'read timeout in milliseconds (0 = none); it also closes watches',

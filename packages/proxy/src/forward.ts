@@ -32,20 +32,20 @@ export type ForwardOptions = {
  * Headers that the proxy replaces or drops. Expect is dropped because the proxy has already sent
  * 100 Continue, and forwards the body immediately.
  */
-const rewritten = new Set(['via', 'x-forwarded-for', 'content-length', 'expect']);
+const rewrittenHeaders = new Set(['via', 'x-forwarded-for', 'content-length', 'expect']);
 /** The timeout until a response starts, for reads that a member serves immediately from its local store. */
-const readLimitMs = 5_000;
+const localReadTimeoutMs = 5_000;
 /**
  * The same timeout for writes and quorum reads, which a member abandons after 7 s (etcd: 5 s plus
  * two election timeouts).
  */
-const clusterLimitMs = 10_000;
+const consensusTimeoutMs = 10_000;
 
 /** The paths of the v3 JSON API that may block indefinitely, for example on events or a lock. */
-const waiting = /^\/v3[a-z]*\/(?:watch|lock|election|maintenance)/;
+const longRunningV3Pattern = /^\/v3[a-z]*\/(?:watch|lock|election|maintenance)/;
 
 /** The read request of the v3 JSON API. */
-const range = /^\/v3[a-z]*\/kv\/range$/;
+const v3RangePattern = /^\/v3[a-z]*\/kv\/range$/;
 
 /** Forwards `request` and sends the response to `client`. Never rejects. */
 export async function forward(
@@ -63,7 +63,7 @@ export async function forward(
     );
     return;
   }
-  const isShared = isPlainRead(request);
+  const isShared = isPipelinableRead(request);
   let urls = endpoints.available(startedAt, isShared ? members.shared?.url : undefined);
   if (!probes.allServe(urls)) {
     urls = await probes.servingFirst(urls);
@@ -71,18 +71,19 @@ export async function forward(
   }
   if (urls.length === 0) {
     metrics.dropped(request, 'zero_endpoints');
-    refuse(client, 503, refusals.nobody);
+    refuse(client, 503, errorMessages.nobody);
     return;
   }
-  const safe = request.method === 'GET' || request.method === 'HEAD' || range.test(request.url);
-  const text = textOf(request, client.address, options.mark);
-  let tried = 0;
+  const isSafeToRetry =
+    request.method === 'GET' || request.method === 'HEAD' || v3RangePattern.test(request.url);
+  const wireRequest = serializeRequest(request, client.address, options.mark);
+  let triedCount = 0;
   for (const url of urls) {
-    tried += 1;
-    const exchange = { options, url, request, client, text, startedAt };
-    const member = isShared ? members.share(url) : members.take(url, true);
-    let attempt = await tryEndpoint(exchange, member);
-    if (attempt.kind === 'failed' && attempt.stale && safe && !client.isGone) {
+    triedCount += 1;
+    const exchange = { options, url, request, client, text: wireRequest, startedAt };
+    const connection = isShared ? members.share(url) : members.take(url, true);
+    let attempt = await tryEndpoint(exchange, connection);
+    if (attempt.kind === 'failed' && attempt.stale && isSafeToRetry && !client.isGone) {
       attempt = await tryEndpoint(exchange, members.take(url, false));
     }
     if (attempt.kind === 'answered') return;
@@ -91,14 +92,14 @@ export async function forward(
       return;
     }
     markFailed(options, request, { url, reason: attempt.reason });
-    if (attempt.sent && !safe) {
+    if (attempt.sent && !isSafeToRetry) {
       metrics.dropped(request, 'failed_getting_response');
-      refuse(client, 502, refusals.unknown(tried));
+      refuse(client, 502, errorMessages.unknown(triedCount));
       return;
     }
   }
   metrics.dropped(request, 'failed_getting_response');
-  refuse(client, 502, refusals.noAnswer(tried));
+  refuse(client, 502, errorMessages.noAnswer(triedCount));
 }
 
 /** Logs an endpoint's failure and marks it unavailable for a while. */
@@ -115,11 +116,12 @@ export function markFailed(
 }
 
 /** The error messages for clients. `triedCount` is the number of members that failed. */
-const refusals = {
+const errorMessages = {
   nobody: 'proxy: zero endpoints currently available',
-  noAnswer: (tried: number): string => `proxy: unable to get response from ${tried} endpoint(s)`,
-  unknown: (tried: number): string =>
-    `${refusals.noAnswer(tried)}: the outcome of this write is unknown, so it was not retried`,
+  noAnswer: (triedCount: number): string =>
+    `proxy: unable to get response from ${triedCount} endpoint(s)`,
+  unknown: (triedCount: number): string =>
+    `${errorMessages.noAnswer(triedCount)}: the outcome of this write is unknown, so it was not retried`,
 };
 
 type Exchange = {
@@ -143,44 +145,46 @@ type Attempt =
       readonly reason: string;
     };
 
-function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Attempt> {
-  const { options, url, request, client, text, startedAt } = exchange;
+function tryEndpoint(exchange: Exchange, connection: MemberConnection): Promise<Attempt> {
+  const { options, url, request, client, text: wireRequest, startedAt } = exchange;
   const { metrics, clock, onMissingPath } = options;
   return new Promise((resolve) => {
-    const limitMs = answerLimitMs(request);
-    const limit =
-      limitMs === undefined
+    const timeoutMs = responseTimeoutMs(request);
+    const timer =
+      timeoutMs === undefined
         ? undefined
-        : clock.setTimer(limitMs, () => member.leave(asker, `no response within ${limitMs} ms`));
+        : clock.setTimer(timeoutMs, () =>
+            connection.leave(listener, `no response within ${timeoutMs} ms`),
+          );
     // Abandon the request if the client disconnects.
-    client.onGone = () => member.leave(asker, 'the client closed the request prematurely');
-    const goOn = (): void => member.resume();
-    let isBegun = false;
-    const onPiece = (piece: Piece): void => {
-      const { head, isOver } = piece;
-      if (isOver) client.onGone = undefined;
+    client.onGone = () => connection.leave(listener, 'the client closed the request prematurely');
+    const resume = (): void => connection.resume();
+    let hasResponseStarted = false;
+    const onChunk = (chunk: Piece): void => {
+      const { head, isOver: isLast } = chunk;
+      if (isLast) client.onGone = undefined;
       if (head !== undefined) {
-        isBegun = true;
-        limit?.cancel();
+        hasResponseStarted = true;
+        timer?.cancel();
         metrics.handled(request, head.status, clock.now() - startedAt);
         if (mayLackPath(head)) onMissingPath(url);
       }
-      if (!client.pass(piece, goOn) && !isOver) member.pause();
+      if (!client.pass(chunk, resume) && !isLast) connection.pause();
       // Resolve as soon as a watch has started, so that shutdown does not wait for it to end.
-      if (isOver || (isBegun && limitMs === undefined)) resolve({ kind: 'answered' });
+      if (isLast || (hasResponseStarted && timeoutMs === undefined)) resolve({ kind: 'answered' });
     };
-    const onGone = (reason: string, stale: boolean): void => {
-      limit?.cancel();
+    const onAbort = (reason: string, isStale: boolean): void => {
+      timer?.cancel();
       client.onGone = undefined;
-      if (!isBegun) {
-        resolve({ kind: 'failed', sent: member.hasSent, stale, reason });
+      if (!hasResponseStarted) {
+        resolve({ kind: 'failed', sent: connection.hasSent, stale: isStale, reason });
         return;
       }
       client.breakOff();
       resolve({ kind: 'answered' });
     };
-    const asker: Asker = { onPiece, onGone };
-    member.ask(asker, request.method, text);
+    const listener: Asker = { onPiece: onChunk, onGone: onAbort };
+    connection.ask(listener, request.method, wireRequest);
   });
 }
 
@@ -188,35 +192,39 @@ function tryEndpoint(exchange: Exchange, member: MemberConnection): Promise<Atte
  * Whether a member can answer immediately from its local store. Requests with a password are
  * excluded, because checking one takes about 100 ms.
  */
-function isPlainRead({ method, url, headers }: WholeRequest): boolean {
-  const isOfKeys = method === 'GET' && url.startsWith('/v2/keys') && !url.includes('?');
-  return isOfKeys && headers.authorization === undefined;
+function isPipelinableRead({ method, url, headers }: WholeRequest): boolean {
+  const isKeyRead = method === 'GET' && url.startsWith('/v2/keys') && !url.includes('?');
+  return isKeyRead && headers.authorization === undefined;
 }
 
 /** The timeout for a response to start, or undefined for long polls. */
-function answerLimitMs({ method, url = '' }: RequestLine): number | undefined {
-  if (waiting.test(url)) return undefined;
-  if (method !== 'GET' && method !== 'HEAD') return clusterLimitMs;
-  const queryAt = url.indexOf('?');
-  if (queryAt < 0) return readLimitMs;
-  const query = new URLSearchParams(url.slice(queryAt + 1));
+function responseTimeoutMs({ method, url = '' }: RequestLine): number | undefined {
+  if (longRunningV3Pattern.test(url)) return undefined;
+  if (method !== 'GET' && method !== 'HEAD') return consensusTimeoutMs;
+  const queryStart = url.indexOf('?');
+  if (queryStart < 0) return localReadTimeoutMs;
+  const query = new URLSearchParams(url.slice(queryStart + 1));
   const isOn = (name: string): boolean => /^(1|t|true)$/i.test(query.get(name) ?? '');
-  if (isOn('quorum')) return clusterLimitMs;
-  return isOn('wait') ? undefined : readLimitMs;
+  if (isOn('quorum')) return consensusTimeoutMs;
+  return isOn('wait') ? undefined : localReadTimeoutMs;
 }
 
 /** Serializes the request for a member, as a string with one character per byte. */
-function textOf({ method, url, headers, body }: WholeRequest, address: string, mark: string) {
-  let lines = known.get(headers);
+function serializeRequest(
+  { method, url, headers, body }: WholeRequest,
+  address: string,
+  viaToken: string,
+) {
+  let lines = headerLinesCache.get(headers);
   if (lines === undefined) {
-    lines = linesOf(headers, body);
-    known.set(headers, lines);
+    lines = serializeHeaders(headers, body);
+    headerLinesCache.set(headers, lines);
   }
-  const { via, 'x-forwarded-for': before } = headers;
-  const proxies = via === undefined ? `1.1 ${mark}` : `${via}, 1.1 ${mark}`;
-  const clients = before === undefined ? address : `${String(before)}, ${address}`;
-  const own = `via: ${proxies}\r\nx-forwarded-for: ${clients}\r\n`;
-  const head = `${method} ${url} HTTP/1.1\r\n${own}${lines}\r\n`;
+  const { via, 'x-forwarded-for': forwardedFor } = headers;
+  const proxies = via === undefined ? `1.1 ${viaToken}` : `${via}, 1.1 ${viaToken}`;
+  const clients = forwardedFor === undefined ? address : `${String(forwardedFor)}, ${address}`;
+  const proxyHeaders = `via: ${proxies}\r\nx-forwarded-for: ${clients}\r\n`;
+  const head = `${method} ${url} HTTP/1.1\r\n${proxyHeaders}${lines}\r\n`;
   return body.length === 0 ? head : head + body.toString('latin1');
 }
 
@@ -224,14 +232,15 @@ function textOf({ method, url, headers, body }: WholeRequest, address: string, m
  * Serialized header lines. Fast-path requests with identical headers share one headers object,
  * which serves as the key.
  */
-const known = new WeakMap<IncomingHttpHeaders, string>();
+const headerLinesCache = new WeakMap<IncomingHttpHeaders, string>();
 
-function linesOf(headers: IncomingHttpHeaders, body: Buffer): string {
+function serializeHeaders(headers: IncomingHttpHeaders, body: Buffer): string {
   const { connection, 'content-length': length } = headers;
   let lines = 'connection: keep-alive\r\n';
-  const named = namesIn(connection);
+  const connectionOptions = namesIn(connection);
   for (const [name, value] of Object.entries(headers)) {
-    if (hopByHop.has(name) || rewritten.has(name) || named.includes(name)) continue;
+    if (hopByHop.has(name) || rewrittenHeaders.has(name) || connectionOptions.includes(name))
+      continue;
     lines += `${name}: ${String(value)}\r\n`;
   }
   if (body.length > 0 || length !== undefined) lines += `content-length: ${body.length}\r\n`;

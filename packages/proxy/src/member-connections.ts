@@ -12,7 +12,7 @@ import type { Piece } from './answer-reader.js';
 
 /** Receives the response to one request. */
 export interface Asker {
-  onPiece(piece: Piece): void;
+  onPiece(chunk: Piece): void;
   /**
    * The response will not arrive, or not completely. `isStale` means that the failure does not
    * indicate that the member is down.
@@ -32,21 +32,21 @@ export type MemberConnectionsOptions = {
 };
 
 /** The maximum number of idle connections per member. Any more are closed. */
-const idleMax = 128;
+const idleConnectionsMax = 128;
 /** The maximum number of requests that are pipelined on one connection. */
-const sharedMax = 16;
+const pipelineDepthMax = 16;
 /** If a pipelined response stalls for this long, the requests queued after it are retried on new connections. */
-const patienceMs = 100;
+const pipelineStallMs = 100;
 /**
  * Enables TCP keep-alive, because an idle connection would not otherwise notice that a member's
  * machine is gone.
  */
-const lasting = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 1_000 };
+const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 1_000 };
 
 export class MemberConnections {
   readonly options: MemberConnectionsOptions;
   readonly #idle = new Map<string, MemberConnection[]>();
-  #shared: MemberConnection | undefined;
+  #pipelined: MemberConnection | undefined;
   #isClosed = false;
 
   constructor(options: MemberConnectionsOptions) {
@@ -54,39 +54,39 @@ export class MemberConnections {
   }
 
   /** Returns an unused connection: an idle one if `canReuse` is set and there is one, otherwise a new one. */
-  take(url: string, isKept: boolean): MemberConnection {
-    const idle = isKept ? this.#idle.get(url) : undefined;
-    for (let kept = idle?.pop(); kept !== undefined; kept = idle?.pop()) {
+  take(url: string, canReuse: boolean): MemberConnection {
+    const idle = canReuse ? this.#idle.get(url) : undefined;
+    for (let connection = idle?.pop(); connection !== undefined; connection = idle?.pop()) {
       // A connection may already be dead before its 'close' event fires.
-      if (kept.isAlive) return kept;
+      if (connection.isAlive) return connection;
     }
     return new MemberConnection(url, this);
   }
 
   /** The connection whose current batch can take another pipelined read, if there is one. */
   get shared(): MemberConnection | undefined {
-    return this.#shared?.isGathering === true ? this.#shared : undefined;
+    return this.#pipelined?.isGathering === true ? this.#pipelined : undefined;
   }
 
   /** Returns a connection for a read that may be pipelined. */
   share(url: string): MemberConnection {
     if (this.shared?.url === url) return this.shared;
-    this.#shared = this.take(url, true);
-    this.#shared.gather();
-    return this.#shared;
+    this.#pipelined = this.take(url, true);
+    this.#pipelined.gather();
+    return this.#pipelined;
   }
 
   keep(connection: MemberConnection): void {
     const idle = this.#idle.get(connection.url) ?? [];
     this.#idle.set(connection.url, idle);
-    if (this.#isClosed || idle.length >= idleMax) connection.end('not needed');
+    if (this.#isClosed || idle.length >= idleConnectionsMax) connection.end('not needed');
     else idle.push(connection);
   }
 
   forget(connection: MemberConnection): void {
     const idle = this.#idle.get(connection.url) ?? [];
-    const at = idle.indexOf(connection);
-    if (at >= 0) idle.splice(at, 1);
+    const index = idle.indexOf(connection);
+    if (index >= 0) idle.splice(index, 1);
   }
 
   close(): void {
@@ -99,31 +99,31 @@ export class MemberConnections {
 
 export class MemberConnection {
   readonly url: string;
-  readonly #all: MemberConnections;
+  readonly #pool: MemberConnections;
   readonly #socket: Socket;
   /** The requests in flight, in response order. `listener` is undefined if the request was canceled. */
-  readonly #asked: { asker: Asker | undefined; readonly answer: AnswerReader }[] = [];
-  #patience: Timer | undefined;
-  #isUp = false;
-  #hasAnswered = false;
+  readonly #pending: { asker: Asker | undefined; readonly answer: AnswerReader }[] = [];
+  #stallTimer: Timer | undefined;
+  #isConnected = false;
+  #hasResponded = false;
   /** The reason, if this side closed the connection. */
-  #ended: string | undefined;
+  #closeReason: string | undefined;
   #error: string | undefined;
 
-  constructor(url: string, all: MemberConnections) {
+  constructor(url: string, pool: MemberConnections) {
     this.url = url;
-    this.#all = all;
-    const { clock, dialling, dialTimeoutMs } = all.options;
-    const socket = dial(url, dialling);
+    this.#pool = pool;
+    const { clock, dialling: dialOptions, dialTimeoutMs } = pool.options;
+    const socket = dial(url, dialOptions);
     this.#socket = socket;
-    const limit =
+    const dialTimer =
       dialTimeoutMs === 0
         ? undefined
         : clock.setTimer(dialTimeoutMs, () => this.end('dial timed out'));
     socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => {
-      this.#isUp = true;
-      limit?.cancel();
-      this.#limitSilence();
+      this.#isConnected = true;
+      dialTimer?.cancel();
+      this.#updateTimeout();
     });
     socket.on('data', this.#onData);
     socket.on('error', (error) => {
@@ -132,9 +132,9 @@ export class MemberConnection {
     socket.on('timeout', () => {
       this.end(socket.writableLength > 0 ? 'write timed out' : 'read timed out');
     });
-    socket.on('close', (isBroken) => {
-      limit?.cancel();
-      this.#onClose(isBroken);
+    socket.on('close', (hadError) => {
+      dialTimer?.cancel();
+      this.#onClose(hadError);
     });
   }
 
@@ -144,12 +144,14 @@ export class MemberConnection {
 
   /** Whether any bytes of a request may have been sent. */
   get hasSent(): boolean {
-    return this.#isUp;
+    return this.#isConnected;
   }
 
   /** Whether the current batch can take another request. */
   get isGathering(): boolean {
-    return this.isAlive && this.#socket.writableCorked > 0 && this.#asked.length < sharedMax;
+    return (
+      this.isAlive && this.#socket.writableCorked > 0 && this.#pending.length < pipelineDepthMax
+    );
   }
 
   /** Buffers the requests of this event-loop iteration, and sends them together at its end. */
@@ -157,34 +159,34 @@ export class MemberConnection {
     this.#socket.cork();
     setImmediate(() => {
       this.#socket.uncork();
-      this.#limitSilence();
+      this.#updateTimeout();
     });
   }
 
   /** Sends `request`, which is a string with one character per byte. */
-  ask(asker: Asker, method: string, request: string): void {
-    this.#asked.push({ asker, answer: new AnswerReader(method) });
+  ask(listener: Asker, method: string, request: string): void {
+    this.#pending.push({ asker: listener, answer: new AnswerReader(method) });
     this.#socket.write(request, 'latin1');
-    if (this.#socket.writableCorked === 0) this.#limitSilence();
+    if (this.#socket.writableCorked === 0) this.#updateTimeout();
   }
 
   /** Cancels the request of `listener`. Closes the connection if no other request is waiting on it. */
-  leave(asker: Asker, reason: string, isStale = false): void {
-    const asked = this.#asked.find((one) => one.asker === asker);
-    if (asked === undefined) return;
-    asked.asker = undefined;
-    if (this.#asked.every((one) => one.asker === undefined)) this.end(reason);
-    asker.onGone(reason, isStale);
+  leave(listener: Asker, reason: string, isStale = false): void {
+    const pending = this.#pending.find((entry) => entry.asker === listener);
+    if (pending === undefined) return;
+    pending.asker = undefined;
+    if (this.#pending.every((entry) => entry.asker === undefined)) this.end(reason);
+    listener.onGone(reason, isStale);
   }
 
   /**
    * Selects the write or the read timeout, because a socket has only one inactivity timeout for
    * both directions.
    */
-  #limitSilence(): void {
+  #updateTimeout(): void {
     const socket = this.#socket;
-    if (!this.#isUp) return;
-    const { writeTimeoutMs, readTimeoutMs } = this.#all.options;
+    if (!this.#isConnected) return;
+    const { writeTimeoutMs, readTimeoutMs } = this.#pool.options;
     if (socket.writableLength === 0) {
       if (readTimeoutMs > 0) socket.setTimeout(readTimeoutMs);
       return;
@@ -203,79 +205,90 @@ export class MemberConnection {
   }
 
   end(reason: string): void {
-    this.#ended ??= reason;
+    this.#closeReason ??= reason;
     this.#socket.destroy();
   }
 
   readonly #onData = (bytes: Buffer): void => {
-    let isOver = true;
+    let isLast = true;
     for (let rest = bytes; rest.length > 0 && !this.#socket.destroyed;) {
-      const asked = this.#asked[0];
-      if (asked === undefined) {
+      const pending = this.#pending[0];
+      if (pending === undefined) {
         this.end('the member sent unsolicited data');
         return;
       }
-      let piece: Piece;
+      let chunk: Piece;
       try {
-        piece = asked.answer.read(rest);
+        chunk = pending.answer.read(rest);
       } catch (error) {
         this.end(errorMessage(error));
         return;
       }
-      ({ rest } = asked.answer);
-      ({ isOver } = piece);
-      if (isOver) this.#onAnswered(asked.answer);
-      asked.asker?.onPiece(piece);
+      ({ rest } = pending.answer);
+      ({ isOver: isLast } = chunk);
+      if (isLast) this.#onResponseComplete(pending.answer);
+      pending.asker?.onPiece(chunk);
     }
-    if (isOver || this.#asked.length < 2) return;
-    this.#patience ??= this.#all.options.clock.setTimer(patienceMs, () => {
-      for (const { asker } of this.#asked.slice(1)) {
-        if (asker !== undefined)
-          this.leave(asker, 'an earlier response on the connection is slow', true);
+    if (isLast || this.#pending.length < 2) return;
+    this.#stallTimer ??= this.#pool.options.clock.setTimer(pipelineStallMs, () => {
+      for (const { asker: listener } of this.#pending.slice(1)) {
+        if (listener !== undefined)
+          this.leave(listener, 'an earlier response on the connection is slow', true);
       }
     });
   };
 
-  #onAnswered({ keeps, rest }: AnswerReader): void {
-    this.#asked.shift();
-    this.#hasAnswered = true;
-    this.#patience?.cancel();
-    this.#patience = undefined;
-    const isFree = this.#asked.length === 0;
+  #onResponseComplete({ keeps: isKeepAlive, rest }: AnswerReader): void {
+    this.#pending.shift();
+    this.#hasResponded = true;
+    this.#stallTimer?.cancel();
+    this.#stallTimer = undefined;
+    const isIdle = this.#pending.length === 0;
     // A response may arrive before the member has read the whole request.
     const isClean = rest.length === 0 && this.#socket.writableLength === 0;
-    if (!keeps || (isFree && !isClean)) this.#socket.destroy();
-    else if (isFree) {
-      if (this.#all.options.readTimeoutMs > 0) this.#socket.setTimeout(0);
-      this.#all.keep(this);
+    if (!isKeepAlive || (isIdle && !isClean)) this.#socket.destroy();
+    else if (isIdle) {
+      if (this.#pool.options.readTimeoutMs > 0) this.#socket.setTimeout(0);
+      this.#pool.keep(this);
     }
   }
 
-  #onClose(isBroken: boolean): void {
-    this.#all.forget(this);
-    this.#patience?.cancel();
-    const isEnd = !isBroken && this.#ended === undefined;
-    if (isEnd && this.#asked[0]?.answer.isEndless === true) {
-      this.#hasAnswered = true;
-      this.#asked.shift()?.asker?.onPiece({ head: undefined, body: Buffer.alloc(0), isOver: true });
+  #onClose(hadError: boolean): void {
+    this.#pool.forget(this);
+    this.#stallTimer?.cancel();
+    const isCleanClose = !hadError && this.#closeReason === undefined;
+    if (isCleanClose && this.#pending[0]?.answer.isEndless === true) {
+      this.#hasResponded = true;
+      this.#pending
+        .shift()
+        ?.asker?.onPiece({ head: undefined, body: Buffer.alloc(0), isOver: true });
     }
-    const reason = this.#ended ?? this.#error ?? 'the connection was closed without a response';
-    const isStale = this.#hasAnswered && this.#ended === undefined;
-    for (const { asker } of this.#asked.splice(0)) asker?.onGone(reason, isStale);
+    const reason =
+      this.#closeReason ?? this.#error ?? 'the connection was closed without a response';
+    const isStale = this.#hasResponded && this.#closeReason === undefined;
+    for (const { asker: listener } of this.#pending.splice(0)) listener?.onGone(reason, isStale);
   }
 }
 
 /** Connects to a member. `protocols` are the ALPN names to offer over TLS. */
-export function dial(url: string, dialling: Dialling, protocols: readonly string[] = []): Socket {
+export function dial(
+  url: string,
+  dialOptions: Dialling,
+  protocols: readonly string[] = [],
+): Socket {
   const { protocol, hostname, port } = new URL(url);
-  const { dialMap, secureContext } = dialling;
+  const { dialMap, secureContext } = dialOptions;
   const name = unbracketed(hostname);
   const isSecure = protocol === 'https:';
   const host = dialMap(name);
-  const to = { ...lasting, host, port: Number(port === '' ? (isSecure ? 443 : 80) : port) };
-  if (!isSecure) return connect(to);
+  const target = {
+    ...socketOptions,
+    host,
+    port: Number(port === '' ? (isSecure ? 443 : 80) : port),
+  };
+  if (!isSecure) return connect(target);
   return tlsConnect({
-    ...to,
+    ...target,
     ...(secureContext === undefined ? {} : { secureContext: secureContext() }),
     ...serverIdentity(name),
     ALPNProtocols: [...protocols],

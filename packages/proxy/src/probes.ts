@@ -9,7 +9,7 @@ const probeTimeoutMs = 1_000;
 /** The interval between probes of a member that is not serving. */
 const probeIntervalMs = 500;
 
-type Finding =
+type ProbeResult =
   | { readonly kind: 'serves'; readonly connection: MemberConnection }
   /** Includes a member that does not respond, because a real etcd also holds the probe request. */
   | { readonly kind: 'holds'; readonly at: number }
@@ -19,7 +19,7 @@ type Finding =
 export class Probes {
   /** A separate pool, because the connections of forwarded requests close when their clients disconnect. */
   readonly #connections: MemberConnections;
-  readonly #findings = new Map<string, Finding>();
+  readonly #results = new Map<string, ProbeResult>();
   readonly #pending = new Map<string, Promise<void>>();
 
   constructor(options: MemberConnectionsOptions) {
@@ -28,7 +28,7 @@ export class Probes {
 
   /** Nearly always true, in which case a request can skip `sortServingFirst`. */
   allServe(urls: readonly string[]): boolean {
-    return urls.every((url) => this.#serves(url));
+    return urls.every((url) => this.#isServing(url));
   }
 
   /**
@@ -39,38 +39,38 @@ export class Probes {
     const now = this.#connections.options.clock.now();
     const probes: Promise<void>[] = [];
     for (const url of urls) {
-      const finding = this.#findings.get(url);
-      if (finding?.kind === 'holds') {
-        if (now - finding.at >= probeIntervalMs) void this.#probe(url);
-      } else if (!this.#serves(url)) probes.push(this.#probe(url));
+      const result = this.#results.get(url);
+      if (result?.kind === 'holds') {
+        if (now - result.at >= probeIntervalMs) void this.#probe(url);
+      } else if (!this.#isServing(url)) probes.push(this.#probe(url));
     }
     await Promise.all(probes);
-    const holds = (url: string): boolean => this.#findings.get(url)?.kind === 'holds';
-    return [...urls.filter((url) => !holds(url)), ...urls.filter(holds)];
+    const isHolding = (url: string): boolean => this.#results.get(url)?.kind === 'holds';
+    return [...urls.filter((url) => !isHolding(url)), ...urls.filter(isHolding)];
   }
 
   close(): void {
     this.#connections.close();
   }
 
-  #serves(url: string): boolean {
-    const finding = this.#findings.get(url);
-    return finding?.kind === 'serves' && finding.connection.isAlive;
+  #isServing(url: string): boolean {
+    const result = this.#results.get(url);
+    return result?.kind === 'serves' && result.connection.isAlive;
   }
 
   /** Concurrent callers share one probe. */
   #probe(url: string): Promise<void> {
     const probe =
       this.#pending.get(url) ??
-      this.#ask(url).then((finding) => {
-        this.#findings.set(url, finding);
+      this.#sendProbe(url).then((result) => {
+        this.#results.set(url, result);
         this.#pending.delete(url);
       });
     this.#pending.set(url, probe);
     return probe;
   }
 
-  #ask(url: string): Promise<Finding> {
+  #sendProbe(url: string): Promise<ProbeResult> {
     const { clock } = this.#connections.options;
     const connection = this.#connections.take(url, true);
     return new Promise((resolve) => {
@@ -79,13 +79,13 @@ export class Probes {
         connection.end('the probe timed out');
       });
       let text = '';
-      const asker: Asker = {
-        onPiece({ body, isOver }) {
+      const listener: Asker = {
+        onPiece({ body, isOver: isLast }) {
           text += body.toString();
-          if (!isOver) return;
+          if (!isLast) return;
           timeout.cancel();
-          const holds = parseMemberProbe(text)?.serves === false;
-          resolve(holds ? { kind: 'holds', at: clock.now() } : { kind: 'serves', connection });
+          const isHolding = parseMemberProbe(text)?.serves === false;
+          resolve(isHolding ? { kind: 'holds', at: clock.now() } : { kind: 'serves', connection });
         },
         onGone() {
           timeout.cancel();
@@ -93,7 +93,7 @@ export class Probes {
         },
       };
       const head = `GET ${memberProbePath} HTTP/1.1\r\nhost: ${new URL(url).host}\r\n\r\n`;
-      connection.ask(asker, 'GET', head);
+      connection.ask(listener, 'GET', head);
     });
   }
 }

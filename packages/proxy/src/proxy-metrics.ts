@@ -1,7 +1,7 @@
 // The proxy's request metrics, under etcd's names (etcd 2.3 documentation, metrics.md, proxy).
 import { Counter, Durations, doublingBounds, processFigures, renderFamily } from '@corral/kit';
 
-export type Dropped = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
+export type DropReason = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
 /** The fields that every kind of request has. */
 export type RequestLine = {
@@ -29,15 +29,15 @@ export class ProxyMetrics {
   }
 
   /** Records that one endpoint, or all of them, failed. */
-  dropped({ method = '' }: RequestLine, why: Dropped): void {
-    this.#dropped.add(`method="${method}",proxying_error="${why}"`);
+  dropped({ method = '' }: RequestLine, reason: DropReason): void {
+    this.#dropped.add(`method="${method}",proxying_error="${reason}"`);
   }
 
   async render(): Promise<string> {
-    const figures = [...(await processFigures())].flatMap(([name, value]) => {
+    const processLines = [...(await processFigures())].flatMap(([name, value]) => {
       return renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]);
     });
-    const counted = [this.#received, this.#handled, this.#dropped, this.#durations];
-    return `${[...figures, ...counted.flatMap((one) => one.render())].join('\n')}\n`;
+    const metrics = [this.#received, this.#handled, this.#dropped, this.#durations];
+    return `${[...processLines, ...metrics.flatMap((metric) => metric.render())].join('\n')}\n`;
   }
 }

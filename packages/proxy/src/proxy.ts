@@ -62,7 +62,7 @@ export type RunningProxy = {
 const drainMs = 2_000;
 const headBytesMax = 1024 * 1024;
 /** Only these paths support WebSockets. Others ignore the Upgrade header. */
-const ofGateway = /^\/v3[a-z]*\//;
+const gatewayPathPattern = /^\/v3[a-z]*\//;
 /** What a member accepts: a 10 MiB form plus its encoding overhead. */
 const bodyBytesMax = 11 * 1024 * 1024;
 
@@ -71,34 +71,34 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const { clock, logger } = options;
   const servers: Server[] = [];
   const endpoints = new Endpoints(options.failureWaitMs);
-  const isOwn = (url: string): boolean => servers.some((server) => leadsTo(url, server));
-  const directory = new Directory({ ...options, endpoints, isOwn });
+  const isSelf = (url: string): boolean => servers.some((server) => pointsToServer(url, server));
+  const directory = new Directory({ ...options, endpoints, isOwn: isSelf });
   const clients = new Connections({ most: options.clientsMax, mostPerAddress: 0 });
   const members = new MemberConnections(options);
   const probes = new Probes(options);
-  const requests = new Requests(options, { directory, endpoints, clients, members, probes });
+  const handler = new RequestHandler(options, { directory, endpoints, clients, members, probes });
   try {
     for (const url of options.listenClientUrls) {
-      const server = await listen(url, requests.answer, options);
+      const server = await listen(url, handler.answer, options);
       servers.push(server);
-      admit(server, clients, requests);
+      attachConnectionHandlers(server, clients, handler);
     }
     await directory.start();
   } catch (error) {
     for (const server of servers) server.close();
     throw error;
   }
-  logger.info('proxy: listening for client requests', { urls: servers.map(urlOf) });
+  logger.info('proxy: listening for client requests', { urls: servers.map(serverUrl) });
   return {
-    urls: servers.map(urlOf),
+    urls: servers.map(serverUrl),
     endpoints: () => endpoints.list(clock.now()),
     async close() {
       directory.close();
-      requests.plain.isClosing = true;
+      handler.plain.isClosing = true;
       const closed = servers.map(
         (server) => new Promise<void>((resolve) => server.close(() => resolve())),
       );
-      await requests.drain();
+      await handler.drain();
       clients.destroy();
       members.close();
       probes.close();
@@ -108,20 +108,24 @@ export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
 }
 
 /** Counts each connection, and parses its requests before Node's HTTP server sees them. */
-function admit(server: Server, clients: Connections, { plain, protocols }: Requests): void {
+function attachConnectionHandlers(
+  server: Server,
+  clients: Connections,
+  { plain: fastPath, protocols }: RequestHandler,
+): void {
   const isTls = isSecure(server);
   if (isTls) server.on('connection', (socket: Socket) => clients.add(socket));
-  inFrontOfNode(server, (socket, toNode) => {
+  inFrontOfNode(server, (socket, toNodeServer) => {
     if (isTls) clients.secured(socket);
     else clients.add(socket);
     if (socket.destroyed) return;
-    protocols.choose(socket, toNode, (firstBytes) => {
-      new PlainClient(plain, socket, toNode, firstBytes);
+    protocols.choose(socket, toNodeServer, (firstBytes) => {
+      new PlainClient(fastPath, socket, toNodeServer, firstBytes);
     });
   });
 }
 
-type Parts = {
+type Dependencies = {
   readonly directory: Directory;
   readonly endpoints: Endpoints;
   readonly clients: Connections;
@@ -130,52 +134,52 @@ type Parts = {
 };
 
 /** Handles the requests of all listeners. */
-class Requests {
+class RequestHandler {
   readonly #options: ProxyOptions;
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #metrics = new ProxyMetrics();
-  readonly #forwarding: ForwardOptions;
+  readonly #forwardOptions: ForwardOptions;
   readonly plain: PlainService;
   readonly protocols: Protocols;
-  #pending = 0;
+  #inFlightCount = 0;
 
-  constructor(options: ProxyOptions, parts: Parts) {
-    const { directory } = parts;
+  constructor(options: ProxyOptions, dependencies: Dependencies) {
+    const { directory } = dependencies;
     this.#options = options;
-    this.#parts = parts;
-    this.#forwarding = {
+    this.#dependencies = dependencies;
+    this.#forwardOptions = {
       ...options,
-      ...parts,
+      ...dependencies,
       metrics: this.#metrics,
-      mark: `corral-proxy-${markOf(options.prng)}`,
+      mark: `corral-proxy-${randomHexId(options.prng)}`,
       onFailure: () => directory.refreshSoon(),
       onMissingPath: (url) => void directory.examine(url),
     };
     this.plain = {
-      clients: parts.clients,
+      clients: dependencies.clients,
       isReadonly: options.mode === 'readonly',
       isClosing: false,
       answer: (request, client) => {
         this.#metrics.received(request);
-        void this.#serve(client, () => forward(this.#forwarding, request, client));
+        void this.#serve(client, () => forward(this.#forwardOptions, request, client));
       },
     };
-    this.protocols = new Protocols(0, (socket) => parts.clients.keep(socket));
-    this.protocols.serve((socket, firstBytes, toNode) => {
+    this.protocols = new Protocols(0, (socket) => dependencies.clients.keep(socket));
+    this.protocols.serve((socket, firstBytes, toNodeServer) => {
       // A read-only proxy cannot tunnel HTTP/2, because it cannot tell reads from writes in a tunnel.
-      if (options.mode === 'readonly') giveToNode(socket, firstBytes, toNode);
-      else void joinToMember(this.#forwarding, socket, firstBytes);
+      if (options.mode === 'readonly') giveToNode(socket, firstBytes, toNodeServer);
+      else void joinToMember(this.#forwardOptions, socket, firstBytes);
     });
   }
 
   readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
-    this.#parts.clients.asked(request, response);
-    if (asksForWebSocket(request) && ofGateway.test(request.url ?? '')) {
-      this.#joinWebSocket(request, response);
+    this.#dependencies.clients.asked(request, response);
+    if (asksForWebSocket(request) && gatewayPathPattern.test(request.url ?? '')) {
+      this.#tunnelWebSocket(request, response);
       return;
     }
     this.#metrics.received(request);
-    if (this.#answerLocally(request, response)) return;
+    if (this.#handleLocally(request, response)) return;
     const client = new NodeClient(response);
     void this.#serve(client, async () => {
       const body = await readBody(request, bodyBytesMax).catch(() => 'broken' as const);
@@ -185,12 +189,12 @@ class Requests {
         return;
       }
       const { method = '', url = '', headers } = request;
-      await forward(this.#forwarding, { method, url, headers, body }, client);
+      await forward(this.#forwardOptions, { method, url, headers, body }, client);
     });
   };
 
   /** Tunnels the handshake to a member, which accepts or rejects it. */
-  #joinWebSocket(request: IncomingMessage, response: ServerResponse): void {
+  #tunnelWebSocket(request: IncomingMessage, response: ServerResponse): void {
     if (this.#options.mode === 'readonly') {
       // Reads cannot be told from writes in a tunnel.
       response.writeHead(501, { 'Content-Length': 0 });
@@ -198,18 +202,18 @@ class Requests {
       return;
     }
     const socket = takeConnection(request, response);
-    void joinToMember(this.#forwarding, socket, headOf(request), request);
+    void joinToMember(this.#forwardOptions, socket, headOf(request), request);
   }
 
-  async #serve(client: Client, answer: () => Promise<void>): Promise<void> {
-    this.#pending += 1;
+  async #serve(client: Client, respond: () => Promise<void>): Promise<void> {
+    this.#inFlightCount += 1;
     try {
-      await answer();
+      await respond();
     } catch (error) {
       this.#options.logger.error('a request failed in the proxy', { error: errorMessage(error) });
       client.breakOff();
     } finally {
-      this.#pending -= 1;
+      this.#inFlightCount -= 1;
     }
   }
 
@@ -217,7 +221,7 @@ class Requests {
    * Handles /metrics, writes to a read-only proxy, and the endpoint list. Returns false for a
    * request that must be forwarded.
    */
-  #answerLocally(request: IncomingMessage, response: ServerResponse): boolean {
+  #handleLocally(request: IncomingMessage, response: ServerResponse): boolean {
     const path = (request.url ?? '/').split('?')[0];
     if (path === '/metrics') {
       void this.#metrics.render().then((text) => sendText(response, 200, text));
@@ -234,7 +238,7 @@ class Requests {
       sendText(response, 405, 'Method Not Allowed\n');
       return true;
     }
-    const list = this.#parts.endpoints.list(this.#options.clock.now());
+    const list = this.#dependencies.endpoints.list(this.#options.clock.now());
     sendText(response, 200, `${JSON.stringify({ endpoints: list })}\n`);
     return true;
   }
@@ -243,7 +247,7 @@ class Requests {
   async drain(): Promise<void> {
     const { clock } = this.#options;
     const deadline = clock.now() + drainMs;
-    while (this.#pending > 0 && clock.now() < deadline) await clock.sleep(10);
+    while (this.#inFlightCount > 0 && clock.now() < deadline) await clock.sleep(10);
   }
 }
 
@@ -265,14 +269,16 @@ function listen(
   // connection closes cannot know the outcome.
   const limits = { maxHeaderSize: headBytesMax, requestTimeout: 0, keepAliveTimeout: 0 };
   const server = url.startsWith('https:')
-    ? createSecure({ ...limits, ...protocolsOf[mode], noDelay: true }, handle, tls)
+    ? createHttpsServer({ ...limits, ...alpnOptionsByMode[mode], noDelay: true }, handle, tls)
     : createServer({ ...limits, noDelay: true }, handle);
   return new Promise((resolve, reject) => {
     server.once('error', (error) => {
-      const busy = systemErrorCode(error) === 'EADDRINUSE';
-      const why = busy ? 'bind: address already in use' : error.message;
-      const where = `${hostname}:${port}`;
-      reject(new ProxyError('E_PROXY_LISTEN', `listen tcp ${where}: ${why}`, { cause: error }));
+      const isInUse = systemErrorCode(error) === 'EADDRINUSE';
+      const reason = isInUse ? 'bind: address already in use' : error.message;
+      const hostPort = `${hostname}:${port}`;
+      reject(
+        new ProxyError('E_PROXY_LISTEN', `listen tcp ${hostPort}: ${reason}`, { cause: error }),
+      );
     });
     const address = { host: unbracketed(hostname), port: Number(port) };
     server.listen({ ...address, backlog: listenBacklog }, () => {
@@ -283,12 +289,12 @@ function listen(
 }
 
 /** The protocols that each mode offers over TLS. */
-const protocolsOf = {
+const alpnOptionsByMode = {
   readwrite: { ALPNProtocols: ['h2', 'http/1.1'] },
   readonly: {},
 };
 
-function createSecure(
+function createHttpsServer(
   limits: ServerOptions & TlsOptions,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
   tls: TlsFiles | undefined,
@@ -303,28 +309,28 @@ function isSecure(server: Server): boolean {
   return 'setSecureContext' in server;
 }
 
-function urlOf(server: Server): string {
+function serverUrl(server: Server): string {
   const { address, port } = server.address() as AddressInfo;
   return `${isSecure(server) ? 'https' : 'http'}://${bracketed(address)}:${port}`;
 }
 
 /** Whether `url` points to this listener. Forwarding to such a URL would make the proxy call itself. */
-function leadsTo(url: string, server: Server): boolean {
+function pointsToServer(url: string, server: Server): boolean {
   const { address, port } = server.address() as AddressInfo;
   const target = new URL(url);
-  const usual = target.protocol === 'https:' ? 443 : 80;
-  if (Number(target.port === '' ? usual : target.port) !== port) return false;
+  const defaultPort = target.protocol === 'https:' ? 443 : 80;
+  if (Number(target.port === '' ? defaultPort : target.port) !== port) return false;
   const host = unbracketed(target.hostname);
   if (host === address) return true;
-  const wildcard = address === '0.0.0.0' || address === '::';
-  if (host === 'localhost') return wildcard || address === '127.0.0.1' || address === '::1';
-  if (!wildcard) return false;
-  const own = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  const loopback = host.startsWith('127.') || host === '0.0.0.0' || host === '::';
-  return loopback || own.some((one) => one.address === host);
+  const isWildcard = address === '0.0.0.0' || address === '::';
+  if (host === 'localhost') return isWildcard || address === '127.0.0.1' || address === '::1';
+  if (!isWildcard) return false;
+  const localAddresses = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
+  const isLoopback = host.startsWith('127.') || host === '0.0.0.0' || host === '::';
+  return isLoopback || localAddresses.some((info) => info.address === host);
 }
 
-function markOf(prng: Prng): string {
+function randomHexId(prng: Prng): string {
   return [0, 1]
     .map(() =>
       prng

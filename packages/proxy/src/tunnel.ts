@@ -13,11 +13,11 @@ import type { RequestLine } from './proxy-metrics.js';
  * A healthy member responds immediately. For a frozen one, the kernel still accepts connections,
  * but no data arrives.
  */
-const greetingMs = 5_000;
+const firstByteTimeoutMs = 5_000;
 /** The idle time before TCP keep-alive probes a client (etcd: 30 s). */
 const keepAliveMs = 30_000;
 /** Metrics count an HTTP/2 connection under the first word of its preface, in place of a method. */
-const preface: RequestLine = { method: 'PRI' };
+const http2RequestLine: RequestLine = { method: 'PRI' };
 
 /** Rebuilds the head of a WebSocket request as the client sent it. */
 export function headOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
@@ -33,56 +33,63 @@ export async function joinToMember(
   options: ForwardOptions,
   client: Socket,
   firstBytes: Buffer,
-  line = preface,
+  requestLine = http2RequestLine,
 ): Promise<void> {
   const { endpoints, clock, metrics, probes } = options;
-  metrics.received(line);
+  metrics.received(requestLine);
   client.pause();
   client.on('error', () => undefined);
   client.setNoDelay(true);
   client.setKeepAlive(true, keepAliveMs);
   for (const url of await probes.servingFirst(endpoints.available(clock.now()))) {
-    const member = await reach(options, url, line === preface ? ['h2', 'http/1.1'] : ['http/1.1']);
+    const member = await connectToMember(
+      options,
+      url,
+      requestLine === http2RequestLine ? ['h2', 'http/1.1'] : ['http/1.1'],
+    );
     if (typeof member === 'string') {
-      markFailed(options, line, { url, reason: member });
+      markFailed(options, requestLine, { url, reason: member });
       continue;
     }
-    const greeting = clock.setTimer(greetingMs, () => {
-      markFailed(options, line, { url, reason: `no response within ${greetingMs} ms` });
+    const firstByteTimer = clock.setTimer(firstByteTimeoutMs, () => {
+      markFailed(options, requestLine, {
+        url,
+        reason: `no response within ${firstByteTimeoutMs} ms`,
+      });
       member.destroy();
     });
-    for (const event of ['data', 'close']) member.once(event, () => greeting.cancel());
+    for (const event of ['data', 'close']) member.once(event, () => firstByteTimer.cancel());
     member.write(firstBytes);
-    join(client, member);
-    join(member, client);
+    pipeSocket(client, member);
+    pipeSocket(member, client);
     return;
   }
-  metrics.dropped(line, 'zero_endpoints');
+  metrics.dropped(requestLine, 'zero_endpoints');
   client.destroy();
 }
 
 /** Resolves with a connection to the member, or with the reason why connecting failed. */
-function reach(
+function connectToMember(
   { members, clock }: ForwardOptions,
   url: string,
   protocols: string[],
 ): Promise<Socket | string> {
-  const { dialling, dialTimeoutMs } = members.options;
+  const { dialling: dialOptions, dialTimeoutMs } = members.options;
   return new Promise((resolve) => {
-    const member = dial(url, dialling, protocols);
-    const onLate = (): void => void member.destroy(new Error('dial timed out'));
-    const limit = dialTimeoutMs === 0 ? undefined : clock.setTimer(dialTimeoutMs, onLate);
+    const member = dial(url, dialOptions, protocols);
+    const onTimeout = (): void => void member.destroy(new Error('dial timed out'));
+    const dialTimer = dialTimeoutMs === 0 ? undefined : clock.setTimer(dialTimeoutMs, onTimeout);
     member.on('error', (error) => resolve(error.message));
-    member.once('close', () => limit?.cancel());
+    member.once('close', () => dialTimer?.cancel());
     member.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => {
-      limit?.cancel();
+      dialTimer?.cancel();
       resolve(member);
     });
   });
 }
 
 /** Pipes `from` to `to` with backpressure, and propagates a close or an error. */
-function join(from: Socket, to: Socket): void {
+function pipeSocket(from: Socket, to: Socket): void {
   if (from.destroyed) to.destroy();
   from.pipe(to);
   from.on('error', () => {

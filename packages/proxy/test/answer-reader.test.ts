@@ -3,7 +3,7 @@ import { seededPrng } from '@corral/kit';
 import { describe, expect, it } from 'vitest';
 import { AnswerReader } from '../src/answer-reader.js';
 
-const answers = {
+const responses = {
   counted: ['HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello', 'hello'],
   'behind interim ones': [
     'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi',
@@ -19,61 +19,64 @@ const answers = {
 } as const;
 
 describe('ResponseParser', () => {
-  it.each(Object.entries(answers))(
+  it.each(Object.entries(responses))(
     'ends the response exactly at its last byte: %s',
-    (_what, [text, body]) => {
+    (_label, [text, body]) => {
       const prng = seededPrng(7);
       const bytes = Buffer.from(text);
       for (let round = 0; round < 200; round += 1) {
-        const reader = new AnswerReader('GET');
-        const passed: Buffer[] = [];
-        let heads = 0;
-        for (let at = 0; at < bytes.length;) {
-          const end = Math.min(bytes.length, at + 1 + prng.below(round < 50 ? 3 : bytes.length));
-          const piece = reader.read(bytes.subarray(at, end));
-          if (piece.head !== undefined) heads += 1;
-          passed.push(piece.body);
-          expect(piece.isOver).toBe(end === bytes.length);
-          at = end;
+        const parser = new AnswerReader('GET');
+        const bodyChunks: Buffer[] = [];
+        let headCount = 0;
+        for (let offset = 0; offset < bytes.length;) {
+          const end = Math.min(
+            bytes.length,
+            offset + 1 + prng.below(round < 50 ? 3 : bytes.length),
+          );
+          const chunk = parser.read(bytes.subarray(offset, end));
+          if (chunk.head !== undefined) headCount += 1;
+          bodyChunks.push(chunk.body);
+          expect(chunk.isOver).toBe(end === bytes.length);
+          offset = end;
         }
-        expect([heads, Buffer.concat(passed).toString()]).toEqual([1, body]);
+        expect([headCount, Buffer.concat(bodyChunks).toString()]).toEqual([1, body]);
       }
     },
   );
 
-  it.each(Object.values(answers))('keeps the bytes that follow the response %j', (text) => {
-    const reader = new AnswerReader('GET');
+  it.each(Object.values(responses))('keeps the bytes that follow the response %j', (text) => {
+    const parser = new AnswerReader('GET');
 
-    const piece = reader.read(Buffer.from(`${text}HTTP/1.1`));
+    const chunk = parser.read(Buffer.from(`${text}HTTP/1.1`));
 
-    expect([piece.isOver, reader.rest.toString()]).toEqual([true, 'HTTP/1.1']);
+    expect([chunk.isOver, parser.rest.toString()]).toEqual([true, 'HTTP/1.1']);
   });
 
   it('expects no body for HEAD, whatever the Content-Length', () => {
-    const reader = new AnswerReader('HEAD');
+    const parser = new AnswerReader('HEAD');
 
-    const piece = reader.read(Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n'));
+    const chunk = parser.read(Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n'));
 
-    expect([piece.isOver, reader.keeps]).toEqual([true, true]);
+    expect([chunk.isOver, parser.keeps]).toEqual([true, true]);
   });
 
   it('reads a response without a length until the connection closes', () => {
-    const reader = new AnswerReader('GET');
+    const parser = new AnswerReader('GET');
 
-    expect(reader.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isOver).toBe(false);
-    expect([reader.isEndless, reader.keeps]).toEqual([true, false]);
+    expect(parser.read(Buffer.from('HTTP/1.0 200 OK\r\n\r\nsome')).isOver).toBe(false);
+    expect([parser.isEndless, parser.keeps]).toEqual([true, false]);
   });
 
   it('removes hop-by-hop headers', () => {
     const head =
       'HTTP/1.1 200 OK\r\nConnection: close\r\nConnection: X-Hop\r\nX-Hop: 1\r\nX-Stays: 2\r\n';
-    const reader = new AnswerReader('GET');
-    const piece = reader.read(
+    const parser = new AnswerReader('GET');
+    const chunk = parser.read(
       Buffer.from(`${head}Keep-Alive: timeout=5\r\nContent-Length: 0\r\n\r\n`),
     );
 
-    expect(piece.head?.lines).toBe('X-Stays: 2\r\nContent-Length: 0\r\n');
-    expect(reader.keeps).toBe(false);
+    expect(chunk.head?.lines).toBe('X-Stays: 2\r\nContent-Length: 0\r\n');
+    expect(parser.keeps).toBe(false);
   });
 
   it.each([
@@ -94,11 +97,11 @@ describe('ResponseParser', () => {
     ],
     ['HTTP/1.1 200 OK\r\nX-A: 1\nX-B: 2\r\n\r\n', 'a header is malformed'],
     ['HTTP/1.1 200 OK\r\nnonsense\r\n\r\n', 'a header is malformed'],
-  ])('rejects %j', (text, why) => {
+  ])('rejects %j', (text, reason) => {
     expect(() => new AnswerReader('GET').read(Buffer.from(text))).toThrow(
       expect.objectContaining({
         code: 'E_PROXY_ANSWER',
-        message: expect.stringContaining(why) as string,
+        message: expect.stringContaining(reason) as string,
       }) as Error,
     );
   });

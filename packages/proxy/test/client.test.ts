@@ -21,14 +21,14 @@ import {
 } from './support/world.js';
 
 /** Normalizes a response for comparison, ignoring the order and case of headers and the Date header. */
-function meaning(answer: string): readonly string[] {
-  const [head = '', ...body] = answer.split('\r\n\r\n');
+function normalizeResponse(response: string): readonly string[] {
+  const [head = '', ...body] = response.split('\r\n\r\n');
   const [status = '', ...lines] = head.split('\r\n');
   const headers = lines.filter((line) => !/^date:/i.test(line)).map((line) => line.toLowerCase());
   return [status, ...headers.sort(), body.join('\r\n\r\n')];
 }
 
-const time = { 'Content-Type': 'application/json', 'X-Etcd-Index': '7', Date: 'today' };
+const responseHeaders = { 'Content-Type': 'application/json', 'X-Etcd-Index': '7', Date: 'today' };
 
 describe('non-ASCII bytes in a path', () => {
   const raw = Buffer.from('/v2/keys/日').toString('latin1');
@@ -39,12 +39,12 @@ describe('non-ASCII bytes in a path', () => {
     const { url } = await proxyTo([upstream.url]);
     const client = new Client(url);
 
-    for (const more of ['', 'X: y\r\n', 'X: y\r\n']) {
-      client.send('GET', raw, '', more);
+    for (const extraHeaders of ['', 'X: y\r\n', 'X: y\r\n']) {
+      client.send('GET', raw, '', extraHeaders);
       await client.heard('served');
     }
 
-    expect(upstream.seen.map((seen) => seen.url)).toEqual([encoded, encoded, encoded]);
+    expect(upstream.seen.map((recorded) => recorded.url)).toEqual([encoded, encoded, encoded]);
   });
 
   it.runIf(opensslFound)('percent-encodes them over TLS', async () => {
@@ -58,12 +58,16 @@ describe('non-ASCII bytes in a path', () => {
       tls,
     });
 
-    const asked = request(`${url}/`, { path: raw, rejectUnauthorized: false, agent: false }).end();
-    const [response] = (await once(asked, 'response')) as [IncomingMessage];
+    const clientRequest = request(`${url}/`, {
+      path: raw,
+      rejectUnauthorized: false,
+      agent: false,
+    }).end();
+    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
 
     expect(response.statusCode).toBe(200);
     expect((await collect(response)).toString()).toBe('served');
-    expect(upstream.seen.map((seen) => seen.url)).toEqual([encoded]);
+    expect(upstream.seen.map((recorded) => recorded.url)).toEqual([encoded]);
   });
 });
 
@@ -75,22 +79,22 @@ describe('fast path', () => {
     ['DELETE', '/v2/keys/a?dir=true', ''],
   ])("forwards %s %s and its response exactly as Node's server does", async (...request) => {
     const upstream = await member((response, { body }) => {
-      response.writeHead(201, time).end(`{"got":${body.length}}\n`);
+      response.writeHead(201, responseHeaders).end(`{"got":${body.length}}\n`);
     });
     const { url } = await proxyTo([upstream.url]);
     const client = new Client(url);
 
     client.send(...request);
-    const plain = await client.heard('}\n');
+    const fastPathResponse = await client.heard('}\n');
     client.send(...request, 'Odd: 1\r\n');
-    const other = await client.heard('}\n');
+    const nodeResponse = await client.heard('}\n');
 
-    expect(meaning(plain)).toEqual(meaning(other));
-    const [one, second] = upstream.seen;
+    expect(normalizeResponse(fastPathResponse)).toEqual(normalizeResponse(nodeResponse));
+    const [first, second] = upstream.seen;
     const { odd, ...headers } = second?.headers ?? {};
-    expect([odd, one]).toMatchObject(['1', { headers, method: request[0], url: request[1] }]);
-    expect(one?.body).toEqual(second?.body);
-    expect(Object.keys(one?.headers ?? {}).sort()).toEqual(Object.keys(headers).sort());
+    expect([odd, first]).toMatchObject(['1', { headers, method: request[0], url: request[1] }]);
+    expect(first?.body).toEqual(second?.body);
+    expect(Object.keys(first?.headers ?? {}).sort()).toEqual(Object.keys(headers).sort());
   });
 
   it('applies backpressure to a large response while the client is not reading', async () => {
@@ -98,16 +102,16 @@ describe('fast path', () => {
     let written = 0;
     let drains = 0;
     const upstream = await member((response) => {
-      const more = (): void => {
+      const writeMore = (): void => {
         drains += 1;
         while (written < mebibytes) {
           written += 1;
           if (!response.write(Buffer.alloc(1024 * 1024, 'y'))) break;
         }
-        if (written < mebibytes) response.once('drain', more);
+        if (written < mebibytes) response.once('drain', writeMore);
         else response.end('the end');
       };
-      more();
+      writeMore();
     });
     const { url } = await proxyTo([upstream.url]);
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
@@ -116,18 +120,18 @@ describe('fast path', () => {
 
     // The client is not reading. If the proxy buffered without limit, the member could write
     // everything.
-    let quiet = 0;
-    for (let before = 0; quiet < 50 && written < mebibytes; before = drains) {
+    let idleChecks = 0;
+    for (let previousDrains = 0; idleChecks < 50 && written < mebibytes; previousDrains = drains) {
       await systemClock.sleep(2);
-      quiet = drains === before && drains > 0 ? quiet + 1 : 0;
+      idleChecks = drains === previousDrains && drains > 0 ? idleChecks + 1 : 0;
     }
     expect(written).toBeLessThan(mebibytes);
     let bytes = 0;
-    let last = '';
+    let tail = '';
     for await (const chunk of socket) {
       bytes += (chunk as Buffer).length;
-      last = (last + (chunk as Buffer).toString('latin1')).slice(-20);
-      if (last.endsWith('the end\r\n0\r\n\r\n')) break;
+      tail = (tail + (chunk as Buffer).toString('latin1')).slice(-20);
+      if (tail.endsWith('the end\r\n0\r\n\r\n')) break;
     }
 
     expect(bytes).toBeGreaterThan(mebibytes * 1024 * 1024);
@@ -137,8 +141,8 @@ describe('fast path', () => {
     let calls = 0;
     const upstream = await member((response) => {
       calls += 1;
-      const answer = `answer ${calls};`;
-      setImmediate(() => response.end(answer));
+      const body = `answer ${calls};`;
+      setImmediate(() => response.end(body));
     });
     const { url } = await proxyTo([upstream.url]);
     const client = new Client(url);
@@ -150,7 +154,7 @@ describe('fast path', () => {
     const text = await client.heard('answer 3;');
 
     expect(text.match(/answer \d/g)).toEqual(['answer 1', 'answer 2', 'answer 3']);
-    expect(upstream.seen.map((seen) => seen.url)).toEqual(
+    expect(upstream.seen.map((recorded) => recorded.url)).toEqual(
       ['a', 'b', 'c'].map((k) => `/v2/keys/${k}`),
     );
   });
@@ -173,17 +177,18 @@ describe('fast path failures', () => {
     ['GET', 502, 'unable to get response from 2 endpoint(s)"'],
     ['PUT', 502, 'unable to get response from 1 endpoint(s): the outcome'],
   ])('treats an invalid response to %s as a member failure', async (method, status, message) => {
-    const odd = 'HTTP/1.1 101 Switching Protocols\r\n\r\n';
-    const nonsense = (socket: Socket): void => void socket.once('data', () => socket.write(odd));
-    const members = [await rawMember(nonsense), await rawMember(nonsense)];
-    const { url } = await proxyTo(members.map((one) => one.url));
+    const invalidResponse = 'HTTP/1.1 101 Switching Protocols\r\n\r\n';
+    const sendInvalidResponse = (socket: Socket): void =>
+      void socket.once('data', () => socket.write(invalidResponse));
+    const members = [await rawMember(sendInvalidResponse), await rawMember(sendInvalidResponse)];
+    const { url } = await proxyTo(members.map((fake) => fake.url));
     const client = new Client(url);
 
     client.send(method);
-    const answer = await client.heard('"}');
+    const response = await client.heard('"}');
 
-    expect(answer).toContain(`HTTP/1.1 ${status} `);
-    expect(answer).toContain(message);
+    expect(response).toContain(`HTTP/1.1 ${status} `);
+    expect(response).toContain(message);
   });
 
   it('closes the client connection when the member aborts a response', async () => {
@@ -219,10 +224,10 @@ describe('fast path failures', () => {
 
 it('adds one Via entry for each proxy in a chain', async () => {
   const upstream = await named('answer');
-  const near = await proxyTo([upstream.url]);
-  const far = await proxyTo([near.url], { prng: seededPrng(2) });
+  const innerProxy = await proxyTo([upstream.url]);
+  const outerProxy = await proxyTo([innerProxy.url], { prng: seededPrng(2) });
 
-  for (const { url } of [far, near, far]) {
+  for (const { url } of [outerProxy, innerProxy, outerProxy]) {
     const client = new Client(url);
     client.send('GET');
     await client.heard('answer');
@@ -230,8 +235,8 @@ it('adds one Via entry for each proxy in a chain', async () => {
 
   // The outer proxy's probe is forwarded too, so filter it out.
   const requests = upstream.seen.filter(({ url }) => url.startsWith('/v2/'));
-  const ways = requests.map(({ headers }) => headers.via?.split(', ').length);
-  expect(ways).toEqual([2, 1, 2]);
+  const hopCounts = requests.map(({ headers }) => headers.via?.split(', ').length);
+  expect(hopCounts).toEqual([2, 1, 2]);
 });
 
 it('forwards a read and rejects a write on the same connection in readonly mode', async () => {
@@ -242,15 +247,15 @@ it('forwards a read and rejects a write on the same connection in readonly mode'
   client.send('GET');
   await client.heard('answer');
   client.send('PUT');
-  const refusal = await client.heard('\r\n\r\n');
+  const rejection = await client.heard('\r\n\r\n');
 
-  expect([refusal.slice(0, 12), upstream.seen.length]).toEqual(['HTTP/1.1 501', 1]);
+  expect([rejection.slice(0, 12), upstream.seen.length]).toEqual(['HTTP/1.1 501', 1]);
 });
 
 it('finishes the current response and then closes the connection on shutdown', async () => {
-  let answer: () => void = () => undefined;
+  let respond: () => void = () => undefined;
   const upstream = await member((response) => {
-    answer = () => void response.end('late');
+    respond = () => void response.end('late');
   });
   const { url, proxy } = await proxyTo([upstream.url]);
   const client = new Client(url);
@@ -258,7 +263,7 @@ it('finishes the current response and then closes the connection on shutdown', a
   await until(() => upstream.seen.length === 1);
 
   const closed = proxy.close();
-  answer();
+  respond();
   await closed;
   await until(() => client.isOver);
 

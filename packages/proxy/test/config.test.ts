@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { readProxyConfig } from '../src/config.js';
 import { tempDir } from './support/world.js';
 
-const cluster = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
+const clusterFlags = ['-initial-cluster', 'n1=http://127.0.0.1:1'];
 
 it('prefers flags to variables, and defaults to read-write mode', () => {
   const environment = {
@@ -22,15 +22,15 @@ it('prefers flags to variables, and defaults to read-write mode', () => {
       proxyDialTimeoutMs: 9,
     },
   });
-  expect(readProxyConfig([...cluster, '-proxy', 'readonly'], {})).toMatchObject({
+  expect(readProxyConfig([...clusterFlags, '-proxy', 'readonly'], {})).toMatchObject({
     config: { proxy: 'readonly' },
   });
 });
 
 it("accepts a member's flag, and logs that it has no effect", () => {
-  const read = readProxyConfig([...cluster, '-election-timeout', '500'], {});
+  const result = readProxyConfig([...clusterFlags, '-election-timeout', '500'], {});
 
-  expect(read).toMatchObject({
+  expect(result).toMatchObject({
     config: { notices: ['-election-timeout=500 has no effect: only members use it'] },
   });
 });
@@ -38,17 +38,21 @@ it("accepts a member's flag, and logs that it has no effect", () => {
 it.each([
   [[], 1, /^no cluster to forward to\. Set one of -initial-cluster/],
   [
-    [...cluster, '-proxy', 'off'],
+    [...clusterFlags, '-proxy', 'off'],
     2,
     /Choose one of readonly, on\nusage: etcd-proxy .*\n +start an etcd proxy/,
   ],
-  [[...cluster, '-discovery-srv', 'a.test'], 1, /multiple discovery.* See 'etcd-proxy --help'/],
+  [
+    [...clusterFlags, '-discovery-srv', 'a.test'],
+    1,
+    /multiple discovery.* See 'etcd-proxy --help'/,
+  ],
   [['-discovery', 'token'], 1, /-discovery=token is not a valid discovery URL/],
   [['-initial-cluster', 'n1=n1:2380'], 1, /URL scheme must be http or https/],
   [['-discovry', 'x'], 2, /Did you mean -discovery\?/],
-  [[...cluster, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
-])('rejects %j', (words, code, message) => {
-  expect(readProxyConfig([...words, '-data-dir', tempDir()], {})).toMatchObject({
+  [[...clusterFlags, '-listen-client-urls', 'https://127.0.0.1:1'], 1, /cannot listen on TLS/],
+])('rejects %j', (args, code, message) => {
+  expect(readProxyConfig([...args, '-data-dir', tempDir()], {})).toMatchObject({
     code,
     stderr: expect.stringMatching(message) as string,
   });
@@ -66,7 +70,7 @@ it("rejects a member's data directory, which neither program could use afterward
   const dataDir = tempDir();
   mkdirSync(join(dataDir, 'member'));
 
-  expect(readProxyConfig([...cluster, '-data-dir', dataDir], {})).toMatchObject({
+  expect(readProxyConfig([...clusterFlags, '-data-dir', dataDir], {})).toMatchObject({
     code: 1,
     stderr: `${dataDir} is the data directory of a member. Use a different -data-dir for the proxy\n`,
   });

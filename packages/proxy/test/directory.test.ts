@@ -8,7 +8,7 @@ import type { DirectoryOptions } from '../src/directory.js';
 import { Endpoints } from '../src/endpoints.js';
 import { asMember, member, peer, rawMember, tempDir, until } from './support/world.js';
 
-type World = {
+type Fixture = {
   readonly directory: Directory;
   readonly endpoints: Endpoints;
   readonly clock: ManualClock;
@@ -16,7 +16,7 @@ type World = {
   readonly file: string;
 };
 
-function directoryOf(options: Partial<DirectoryOptions>): World {
+function createFixture(options: Partial<DirectoryOptions>): Fixture {
   const endpoints = new Endpoints(5_000);
   const clock = new ManualClock();
   const log = new RecordingLog();
@@ -36,7 +36,7 @@ function directoryOf(options: Partial<DirectoryOptions>): World {
   return { directory, endpoints, clock, log, file: join(dataDir, 'proxy', 'cluster') };
 }
 
-function remember(text: string): string {
+function createDataDirWith(text: string): string {
   const dataDir = tempDir();
   mkdirSync(join(dataDir, 'proxy'));
   writeFileSync(join(dataDir, 'proxy', 'cluster'), text);
@@ -45,11 +45,11 @@ function remember(text: string): string {
 
 describe('the proxy/cluster file', () => {
   it('is written as etcd writes it: sorted peer URLs, mode 0600, no newline', async () => {
-    const one = await peer(() => [
+    const peerServer = await peer(() => [
       asMember('http://c', 'http://b:1'),
       asMember('http://d', 'http://a:1'),
     ]);
-    const { directory, file } = directoryOf({ peerUrls: [one.url] });
+    const { directory, file } = createFixture({ peerUrls: [peerServer.url] });
 
     await directory.refresh();
 
@@ -62,10 +62,10 @@ describe('the proxy/cluster file', () => {
   it.each(['{"PeerURLs":["PEER"]}', '{"peerURLs":["PEER"]}\n'])(
     'takes precedence over the flags when it contains %s',
     async (text) => {
-      const known = await peer(() => [asMember('http://remembered')]);
-      const flag = await peer(() => [asMember('http://flag')]);
-      const dataDir = remember(text.replace('PEER', known.url));
-      const { directory, endpoints } = directoryOf({ dataDir, peerUrls: [flag.url] });
+      const savedPeer = await peer(() => [asMember('http://remembered')]);
+      const flagPeer = await peer(() => [asMember('http://flag')]);
+      const dataDir = createDataDirWith(text.replace('PEER', savedPeer.url));
+      const { directory, endpoints } = createFixture({ dataDir, peerUrls: [flagPeer.url] });
 
       await directory.refresh();
 
@@ -74,9 +74,9 @@ describe('the proxy/cluster file', () => {
   );
 
   it('is ignored in favor of the flags when its peer list is empty', async () => {
-    const flag = await peer(() => [asMember('http://flag')]);
-    const dataDir = remember('{"PeerURLs":[]}');
-    const { directory, endpoints } = directoryOf({ dataDir, peerUrls: [flag.url] });
+    const flagPeer = await peer(() => [asMember('http://flag')]);
+    const dataDir = createDataDirWith('{"PeerURLs":[]}');
+    const { directory, endpoints } = createFixture({ dataDir, peerUrls: [flagPeer.url] });
 
     await directory.refresh();
 
@@ -86,42 +86,42 @@ describe('the proxy/cluster file', () => {
   it.each(['no json', '{}', 'null', '{"PeerURLs":7}'])(
     'causes an error when it contains %s',
     (text) => {
-      const act = (): unknown => directoryOf({ dataDir: remember(text) });
+      const create = (): unknown => createFixture({ dataDir: createDataDirWith(text) });
 
-      expect(act).toThrow(ProxyError);
-      expect(act).toThrow(expect.objectContaining({ code: 'E_PROXY_DATA' }));
-      expect(act).toThrow('Delete the file');
+      expect(create).toThrow(ProxyError);
+      expect(create).toThrow(expect.objectContaining({ code: 'E_PROXY_DATA' }));
+      expect(create).toThrow('Delete the file');
     },
   );
 
   it('is rejected when it is too large', () => {
-    const dataDir = remember('{"PeerURLs":["http://a:1"]}'.padEnd(2 ** 20 + 1));
+    const dataDir = createDataDirWith('{"PeerURLs":["http://a:1"]}'.padEnd(2 ** 20 + 1));
 
-    expect(() => directoryOf({ dataDir })).toThrow(/cluster: larger than the limit of 1 MiB/);
+    expect(() => createFixture({ dataDir })).toThrow(/cluster: larger than the limit of 1 MiB/);
   });
 
   it('causes an error if it is unwritable at startup, but only a log line later', async () => {
-    const one = await peer(() => [asMember('http://c', 'http://new:1')]);
-    const { directory, endpoints, log, file } = directoryOf({ peerUrls: [one.url] });
+    const peerServer = await peer(() => [asMember('http://c', 'http://new:1')]);
+    const { directory, endpoints, log, file } = createFixture({ peerUrls: [peerServer.url] });
     mkdirSync(`${file}.bak`);
 
     await directory.refresh();
 
     expect(endpoints.list(0)).toEqual(['http://c']);
     expect(log.lines.map((line) => line.message)).toContain('proxy: cannot save the peer list');
-    const blocked = tempDir();
-    writeFileSync(join(blocked, 'proxy'), 'a file');
-    expect(() => directoryOf({ dataDir: blocked })).toThrow('cannot write');
-    chmodSync(blocked, 0o700);
+    const unwritableDir = tempDir();
+    writeFileSync(join(unwritableDir, 'proxy'), 'a file');
+    expect(() => createFixture({ dataDir: unwritableDir })).toThrow('cannot write');
+    chmodSync(unwritableDir, 0o700);
   });
 });
 
 describe('refreshing the member list', () => {
   it('tries the peers in turn, and uses the first non-empty member list', async () => {
-    const empty = await peer(() => []);
-    const good = await peer(() => [asMember('http://c')]);
-    const { directory, endpoints } = directoryOf({
-      peerUrls: [await refusingUrl(), empty.url, good.url],
+    const emptyPeer = await peer(() => []);
+    const goodPeer = await peer(() => [asMember('http://c')]);
+    const { directory, endpoints } = createFixture({
+      peerUrls: [await refusingUrl(), emptyPeer.url, goodPeer.url],
     });
 
     await directory.refresh();
@@ -130,11 +130,11 @@ describe('refreshing the member list', () => {
   });
 
   it('keeps the last members when no peer responds', async () => {
-    const one = await peer(() => [asMember('http://c', one.url)]);
-    const { directory, endpoints } = directoryOf({ peerUrls: [one.url] });
+    const peerServer = await peer(() => [asMember('http://c', peerServer.url)]);
+    const { directory, endpoints } = createFixture({ peerUrls: [peerServer.url] });
     await directory.refresh();
 
-    await one.stop();
+    await peerServer.stop();
     await directory.refresh();
 
     expect(endpoints.list(0)).toEqual(['http://c']);
@@ -142,11 +142,11 @@ describe('refreshing the member list', () => {
 
   it('rejects a different cluster on the same addresses', async () => {
     let id = 'aa';
-    const one = await peer(
-      () => [asMember(`http://${id}`, one.url)],
+    const peerServer = await peer(
+      () => [asMember(`http://${id}`, peerServer.url)],
       () => id,
     );
-    const { directory, endpoints, log } = directoryOf({ peerUrls: [one.url] });
+    const { directory, endpoints, log } = createFixture({ peerUrls: [peerServer.url] });
     await directory.refresh();
 
     id = 'bb';
@@ -157,14 +157,14 @@ describe('refreshing the member list', () => {
   });
 
   it('skips URLs that point back to the proxy or cannot be dialed', async () => {
-    const one = await peer(() => [
+    const peerServer = await peer(() => [
       asMember('http://self'),
       asMember('https://secure'),
       asMember('nonsense'),
       asMember('http://c'),
     ]);
-    const { directory, endpoints, log } = directoryOf({
-      peerUrls: [one.url],
+    const { directory, endpoints, log } = createFixture({
+      peerUrls: [peerServer.url],
       isOwn: (url) => url === 'http://self',
     });
 
@@ -180,33 +180,34 @@ describe('refreshing the member list', () => {
 describe('refresh scheduling', () => {
   it('refreshes quickly while no member is known, then at the interval, and early after a failure', async () => {
     let members: unknown[] = [];
-    const one = await peer(() => members);
-    const { directory, clock } = directoryOf({ peerUrls: [one.url] });
+    const peerServer = await peer(() => members);
+    const { directory, clock } = createFixture({ peerUrls: [peerServer.url] });
     await directory.start();
-    const asked = (count: number): Promise<void> => until(() => one.seen.length === count);
+    const waitForRequests = (count: number): Promise<void> =>
+      until(() => peerServer.seen.length === count);
 
     await clock.advance(100);
-    await asked(2);
-    members = [asMember('http://c', one.url)];
+    await waitForRequests(2);
+    members = [asMember('http://c', peerServer.url)];
     await until(() => clock.pendingTimers === 1);
     await clock.advance(100);
-    await asked(3);
+    await waitForRequests(3);
     await until(() => clock.pendingTimers === 1);
     await clock.advance(29_999);
-    const quiet = one.seen.length;
+    const countBeforeInterval = peerServer.seen.length;
     directory.refreshSoon();
     directory.refreshSoon();
     await clock.advance(499);
-    const soon = one.seen.length;
+    const countBeforeEarlyRefresh = peerServer.seen.length;
     await clock.advance(1);
-    await asked(4);
+    await waitForRequests(4);
 
-    expect([quiet, soon]).toEqual([3, 3]);
+    expect([countBeforeInterval, countBeforeEarlyRefresh]).toEqual([3, 3]);
   });
 
   it('stops on close(), even during a refresh, and writes nothing afterwards', async () => {
     const frozen = await rawMember((socket) => void socket.resume());
-    const { directory, clock, file } = directoryOf({ peerUrls: [frozen.url] });
+    const { directory, clock, file } = createFixture({ peerUrls: [frozen.url] });
     const started = directory.start();
     await until(() => frozen.sockets.size === 1);
 
@@ -220,11 +221,11 @@ describe('refresh scheduling', () => {
 
   it('recovers after a peer returns an invalid response', async () => {
     let text = 'nonsense';
-    const one = await member((response) => {
+    const peerServer = await member((response) => {
       response.setHeader('X-Etcd-Cluster-Id', 'a');
       response.end(text);
     });
-    const { directory, endpoints } = directoryOf({ peerUrls: [one.url] });
+    const { directory, endpoints } = createFixture({ peerUrls: [peerServer.url] });
 
     await directory.refresh();
     text = JSON.stringify([asMember('http://c')]);

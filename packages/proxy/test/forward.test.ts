@@ -26,10 +26,10 @@ describe('forwarding a request', () => {
       body: 'value=1',
     });
 
-    const [seen] = upstream.seen;
-    expect(seen).toMatchObject({ method: 'PUT', url: '/v2/keys/a%2Fb?wait=maybe&%zz' });
-    expect(seen?.body.toString()).toBe('value=1');
-    expect(seen?.headers).toEqual({
+    const [recorded] = upstream.seen;
+    expect(recorded).toMatchObject({ method: 'PUT', url: '/v2/keys/a%2Fb?wait=maybe&%zz' });
+    expect(recorded?.body.toString()).toBe('value=1');
+    expect(recorded?.headers).toEqual({
       host: 'etcd.test:4001',
       authorization: 'Basic abc',
       'x-forwarded-for': '10.0.0.1, 127.0.0.1',
@@ -45,26 +45,26 @@ describe('forwarding a request', () => {
     const { url } = await proxyTo([upstream.url]);
     const body = Buffer.alloc(11 * 1024 * 1024, 'x');
 
-    const plain = await ask(url, '/v2/keys/a', { method: 'PUT', body });
+    const withLength = await ask(url, '/v2/keys/a', { method: 'PUT', body });
     const chunked = await ask(url, '/v2/keys/a', {
       method: 'POST',
       headers: { 'Transfer-Encoding': 'chunked', Expect: '100-continue' },
       body,
     });
 
-    expect([plain.text, chunked.text]).toEqual([String(body.length), String(body.length)]);
+    expect([withLength.text, chunked.text]).toEqual([String(body.length), String(body.length)]);
   });
 
   it('rejects a larger body without contacting the member', async () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
 
-    const answer = await ask(url, '/v2/keys/a', {
+    const result = await ask(url, '/v2/keys/a', {
       method: 'PUT',
       body: Buffer.alloc(11 * 1024 * 1024 + 1),
     });
 
-    expect([answer.status, upstream.seen.length]).toEqual([413, 0]);
+    expect([result.status, upstream.seen.length]).toEqual([413, 0]);
   });
 
   it('does not forward a request whose client disconnects during the body', async () => {
@@ -78,25 +78,25 @@ describe('forwarding a request', () => {
     socket.destroy();
     await ask(url, '/version');
 
-    expect(upstream.seen.map((seen) => seen.method)).toEqual(['GET']);
+    expect(upstream.seen.map((recorded) => recorded.method)).toEqual(['GET']);
   });
 
   it('rejects a request that has looped back to the same proxy', async () => {
-    const { url: first, proxy } = await proxyTo([]);
-    const seenAt: string[] = [];
-    const mirror = await member((response, { headers }) => {
-      seenAt.push(headers.via ?? '');
-      void ask(url, '/v2/keys/a', { headers: { Via: headers.via ?? '' } }).then((answer) => {
-        response.writeHead(answer.status).end(answer.text);
+    const { url: emptyProxyUrl, proxy } = await proxyTo([]);
+    const viaHeaders: string[] = [];
+    const loopingMember = await member((response, { headers }) => {
+      viaHeaders.push(headers.via ?? '');
+      void ask(url, '/v2/keys/a', { headers: { Via: headers.via ?? '' } }).then((result) => {
+        response.writeHead(result.status).end(result.text);
       });
     });
-    const { url } = await proxyTo([mirror.url]);
+    const { url } = await proxyTo([loopingMember.url]);
 
-    const answer = await ask(url, '/v2/keys/a');
+    const result = await ask(url, '/v2/keys/a');
 
-    expect([first, proxy.endpoints().length]).toEqual([first, 0]);
-    expect([answer.status, seenAt.length]).toEqual([502, 1]);
-    expect(answer.text).toContain('forwarding loop');
+    expect([emptyProxyUrl, proxy.endpoints().length]).toEqual([emptyProxyUrl, 0]);
+    expect([result.status, viaHeaders.length]).toEqual([502, 1]);
+    expect(result.text).toContain('forwarding loop');
   });
 });
 
@@ -118,22 +118,22 @@ describe('forwarding a response', () => {
     });
     const { url } = await proxyTo([upstream.url]);
 
-    const answer = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
+    const result = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
 
-    expect([answer.status, answer.text]).toEqual([412, '{"errorCode":105}\n']);
-    const pairs = answer.rawHeaders.join('|');
-    expect(pairs).toContain('X-Twice|a|X-Twice|b');
-    expect(pairs).toContain('X-Etcd-Index|7');
-    expect(pairs).not.toContain('X-Hop');
+    expect([result.status, result.text]).toEqual([412, '{"errorCode":105}\n']);
+    const rawHeaderText = result.rawHeaders.join('|');
+    expect(rawHeaderText).toContain('X-Twice|a|X-Twice|b');
+    expect(rawHeaderText).toContain('X-Etcd-Index|7');
+    expect(rawHeaderText).not.toContain('X-Hop');
   });
 
   it('passes on a 503 from the member without retrying', async () => {
     const upstream = await member((response) => response.writeHead(503).end('{"message":"x"}'));
     const { url } = await proxyTo([upstream.url, upstream.url]);
 
-    const answer = await ask(url, '/health');
+    const result = await ask(url, '/health');
 
-    expect([answer.status, answer.text, upstream.seen.length]).toEqual([503, '{"message":"x"}', 1]);
+    expect([result.status, result.text, upstream.seen.length]).toEqual([503, '{"message":"x"}', 1]);
   });
 
   it('streams the head immediately, then each event as it arrives', async () => {
@@ -145,7 +145,7 @@ describe('forwarding a response', () => {
     });
     const { url } = await proxyTo([upstream.url]);
 
-    const { response, leave } = await open(url, '/v2/keys/a?wait=true&stream=true');
+    const { response, leave: disconnect } = await open(url, '/v2/keys/a?wait=true&stream=true');
     const received: string[] = [];
     response.on('data', (chunk: Buffer) => received.push(chunk.toString()));
     for (const event of ['one', 'two']) {
@@ -153,7 +153,7 @@ describe('forwarding a response', () => {
       send(event);
       await until(() => received.length > count);
     }
-    leave();
+    disconnect();
 
     expect([response.headers['x-etcd-index'], received]).toEqual(['7', ['one', 'two']]);
   });
@@ -166,9 +166,9 @@ describe('forwarding a response', () => {
     });
     const { url } = await proxyTo([upstream.url]);
 
-    const answer = await ask(url, '/v2/keys/a?wait=true');
+    const result = await ask(url, '/v2/keys/a?wait=true');
 
-    expect([answer.status, answer.text]).toEqual([200, '']);
+    expect([result.status, result.text]).toEqual([200, '']);
   });
 
   it('aborts the response when the member aborts it', async () => {
@@ -193,7 +193,7 @@ describe('forwarding a response', () => {
     let bytes = 0;
     for await (const chunk of response) {
       bytes += (chunk as Buffer).length;
-      await new Promise((next) => setImmediate(next));
+      await new Promise((resolve) => setImmediate(resolve));
     }
 
     expect(bytes).toBe(big.length);
@@ -205,10 +205,10 @@ describe('forwarding a response', () => {
     });
     const { url } = await proxyTo([upstream.url]);
 
-    const odd = await ask(url, '/v2/keys/a');
+    const invalid = await ask(url, '/v2/keys/a');
     const local = await ask(url, '/v2/config/local/proxy');
 
-    expect([odd.status, local.status]).toEqual([502, 200]);
+    expect([invalid.status, local.status]).toEqual([502, 200]);
   });
 
   it('returns 502 when the member switches protocols', async () => {
@@ -227,34 +227,38 @@ describe('forwarding a response', () => {
 
 describe('write failover', () => {
   it('tries the next member when a dial fails', async () => {
-    const good = await named('good');
-    const { url } = await proxyTo([await refusingUrl(), await refusingUrl(), good.url]);
+    const healthy = await named('good');
+    const { url } = await proxyTo([await refusingUrl(), await refusingUrl(), healthy.url]);
 
-    const answers = [];
+    const bodies = [];
     for (let i = 0; i < 3; i += 1) {
-      answers.push((await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' })).text);
+      bodies.push((await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' })).text);
     }
 
-    expect(answers).toEqual(['good', 'good', 'good']);
+    expect(bodies).toEqual(['good', 'good', 'good']);
   });
 
   it.each(['PUT', 'POST', 'DELETE'])(
     'never retries a %s that a member may have received',
     async (method) => {
-      const drops = async (): ReturnType<typeof member> =>
+      const startDroppingMember = async (): ReturnType<typeof member> =>
         member((response) => response.socket?.destroy());
-      const members = [await drops(), await drops(), await drops()];
-      const { url } = await proxyTo(members.map((one) => one.url));
+      const members = [
+        await startDroppingMember(),
+        await startDroppingMember(),
+        await startDroppingMember(),
+      ];
+      const { url } = await proxyTo(members.map((fake) => fake.url));
 
-      const answer = await ask(url, '/v2/keys/a?prevIndex=7', { method });
+      const result = await ask(url, '/v2/keys/a?prevIndex=7', { method });
 
-      expect(answer.status).toBe(502);
-      expect(JSON.parse(answer.text)).toEqual({
+      expect(result.status).toBe(502);
+      expect(JSON.parse(result.text)).toEqual({
         message:
           'proxy: unable to get response from 1 endpoint(s): the outcome of this write is ' +
           'unknown, so it was not retried',
       });
-      expect(members.map((one) => one.seen.length).sort()).toEqual([0, 0, 1]);
+      expect(members.map((fake) => fake.seen.length).sort()).toEqual([0, 0, 1]);
     },
   );
 
@@ -268,9 +272,9 @@ describe('write failover', () => {
     const { url } = await proxyTo([upstream.url]);
     await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=1' });
 
-    const answer = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=2' });
+    const result = await ask(url, '/v2/keys/a', { method: 'PUT', body: 'value=2' });
 
-    expect([answer.status, calls]).toEqual([502, 2]);
+    expect([result.status, calls]).toEqual([502, 2]);
   });
 });
 
@@ -279,14 +283,18 @@ describe('read failover', () => {
     ['GET', '/a'],
     ['POST', '/v3/kv/range'],
   ])('retries %s %s on the next member when a connection is reset', async (method, path) => {
-    const bad = await member((response) => response.socket?.resetAndDestroy());
-    const good = await named('good');
-    const { url } = await proxyTo([bad.url, bad.url.replace('127.0.0.1', 'localhost'), good.url]);
+    const failing = await member((response) => response.socket?.resetAndDestroy());
+    const healthy = await named('good');
+    const { url } = await proxyTo([
+      failing.url,
+      failing.url.replace('127.0.0.1', 'localhost'),
+      healthy.url,
+    ]);
 
-    const answers = [];
-    for (let i = 0; i < 3; i += 1) answers.push((await ask(url, path, { method })).text);
+    const bodies = [];
+    for (let i = 0; i < 3; i += 1) bodies.push((await ask(url, path, { method })).text);
 
-    expect(answers).toEqual(['good', 'good', 'good']);
+    expect(bodies).toEqual(['good', 'good', 'good']);
   });
 
   it('retries on a new connection when a reused one closes, without marking the member failed', async () => {
@@ -299,17 +307,17 @@ describe('read failover', () => {
     const { url, proxy } = await proxyTo([upstream.url]);
     await ask(url, '/a');
 
-    const answer = await ask(url, '/a');
+    const result = await ask(url, '/a');
 
-    expect([answer.text, proxy.endpoints()]).toEqual(['ok', [upstream.url]]);
+    expect([result.text, proxy.endpoints()]).toEqual(['ok', [upstream.url]]);
   });
 
   it('returns 502 with the number of members tried when all of them fail', async () => {
     const { url } = await proxyTo([await refusingUrl(), await refusingUrl()]);
 
-    const answer = await ask(url, '/a');
+    const result = await ask(url, '/a');
 
-    expect([answer.status, answer.headers['content-type'], answer.text]).toEqual([
+    expect([result.status, result.headers['content-type'], result.text]).toEqual([
       502,
       'application/json',
       '{"message":"proxy: unable to get response from 2 endpoint(s)"}',

@@ -5,49 +5,56 @@ import { expect, it } from 'vitest';
 import { Client } from './support/client.js';
 import { ask, proxyTo, rawMember } from './support/world.js';
 
-const ok = (body: string): string =>
+const okResponse = (body: string): string =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 
 /**
  * Starts a fake member that responds with its name in any state, so that a misrouted request shows
  * up immediately.
  */
-async function store(name: string, serves: boolean | 'silent', port = 0) {
+async function startProbedMember(name: string, serves: boolean | 'silent', port = 0) {
   const state = { serves, probes: 0 };
-  const probed = (): string | undefined => {
+  const respondToProbe = (): string | undefined => {
     state.probes += 1;
-    return state.serves === 'silent' ? undefined : ok(JSON.stringify({ serves: state.serves }));
+    return state.serves === 'silent'
+      ? undefined
+      : okResponse(JSON.stringify({ serves: state.serves }));
   };
-  const respond = (socket: Socket): void => void socket.on('data', () => socket.write(ok(name)));
-  return { state, ...(await rawMember(respond, { port, probed })) };
+  const respond = (socket: Socket): void =>
+    void socket.on('data', () => socket.write(okResponse(name)));
+  return { state, ...(await rawMember(respond, { port, probed: respondToProbe })) };
 }
 
 /** Sends four requests in a row, and returns the names of the members that responded. */
-async function reached(url: string, method = 'PUT', path = '/v2/keys/a'): Promise<string> {
+async function respondingMembers(
+  url: string,
+  method = 'PUT',
+  path = '/v2/keys/a',
+): Promise<string> {
   const names = new Set<string>();
   for (let i = 0; i < 4; i += 1) names.add((await ask(url, path, { method })).text);
   return [...names].sort().join();
 }
 
 it('probes a member once, probes it again after a restart, and skips it until it is serving', async () => {
-  const [a, b] = [await store('a', true), await store('b', true)];
+  const [a, b] = [await startProbedMember('a', true), await startProbedMember('b', true)];
   const { url } = await proxyTo([a.url, b.url]);
-  expect(await reached(url)).toBe('a,b');
+  expect(await respondingMembers(url)).toBe('a,b');
 
   await a.stop();
-  const restarted = await store('a', false, Number(new URL(a.url).port));
+  const restarted = await startProbedMember('a', false, Number(new URL(a.url).port));
 
-  expect(await reached(url)).toBe('b');
-  expect(await reached(url, 'POST', '/v3/watch')).toBe('b');
+  expect(await respondingMembers(url)).toBe('b');
+  expect(await respondingMembers(url, 'POST', '/v3/watch')).toBe('b');
   restarted.state.serves = true;
-  await expect.poll(() => reached(url), { timeout: 10_000 }).toBe('a,b');
+  await expect.poll(() => respondingMembers(url), { timeout: 10_000 }).toBe('a,b');
   expect([a.state.probes, b.state.probes]).toEqual([1, 1]);
 });
 
 it.each([false, 'silent'] as const)(
   'does not tunnel gRPC clients to a member whose probe result is %s',
   async (serves) => {
-    const [a, b] = [await store('<a>', serves), await store('<b>', true)];
+    const [a, b] = [await startProbedMember('<a>', serves), await startProbedMember('<b>', true)];
     const { url } = await proxyTo([a.url, b.url]);
 
     for (let i = 0; i < 2; i += 1) {
@@ -59,7 +66,7 @@ it.each([false, 'silent'] as const)(
 );
 
 it('forwards to a member that is not serving yet if there is no other', async () => {
-  const { url } = await proxyTo([(await store('a', false)).url]);
+  const { url } = await proxyTo([(await startProbedMember('a', false)).url]);
 
-  expect(await reached(url)).toBe('a');
+  expect(await respondingMembers(url)).toBe('a');
 });

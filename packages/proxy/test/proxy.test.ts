@@ -27,7 +27,7 @@ describe('client limit', () => {
     });
     const { url } = await proxyTo([upstream.url], { clientsMax: 3 });
     const watch = await open(url, '/v2/keys/a?wait=true');
-    const idle = await Promise.all(
+    const idleClients = await Promise.all(
       Array.from({ length: 4 }, async () => {
         const socket = connect(Number(new URL(url).port), '127.0.0.1');
         socket.on('error', () => undefined);
@@ -37,10 +37,10 @@ describe('client limit', () => {
       }),
     );
 
-    const answer = await ask(url, '/v2/keys/a');
+    const result = await ask(url, '/v2/keys/a');
 
-    expect(answer.text).toBe('a');
-    await Promise.all(idle.slice(0, 3).map(({ closed }) => closed));
+    expect(result.text).toBe('a');
+    await Promise.all(idleClients.slice(0, 3).map(({ closed }) => closed));
     expect(watch.response.destroyed).toBe(false);
     watch.leave();
   });
@@ -51,9 +51,9 @@ describe('local paths', () => {
     const upstream = await named('a');
     const { url } = await proxyTo([upstream.url]);
 
-    const answer = await ask(url, '/v2/config/local/proxy');
+    const result = await ask(url, '/v2/config/local/proxy');
 
-    expect([answer.status, answer.headers['content-type'], answer.text]).toEqual([
+    expect([result.status, result.headers['content-type'], result.text]).toEqual([
       200,
       'text/plain; charset=utf-8',
       `{"endpoints":["${upstream.url}"]}\n`,
@@ -64,9 +64,9 @@ describe('local paths', () => {
   it('rejects a PUT to the endpoint list with 405', async () => {
     const { url } = await proxyTo([]);
 
-    const answer = await ask(url, '/v2/config/local/proxy', { method: 'PUT', body: 'x' });
+    const result = await ask(url, '/v2/config/local/proxy', { method: 'PUT', body: 'x' });
 
-    expect([answer.status, answer.headers.allow, answer.text]).toEqual([
+    expect([result.status, result.headers.allow, result.text]).toEqual([
       405,
       'GET',
       'Method Not Allowed\n',
@@ -118,9 +118,9 @@ describe('dial timeout', () => {
     };
     const { url } = await proxyTo([upstream.url], { dialTimeoutMs: 0, clock });
 
-    const answer = await ask(url, '/v2/keys/a');
+    const result = await ask(url, '/v2/keys/a');
 
-    expect([answer.status, answer.text]).toEqual([200, 'a']);
+    expect([result.status, result.text]).toEqual([200, 'a']);
   });
 });
 
@@ -132,8 +132,8 @@ describe('readonly mode', () => {
       const { url } = await proxyTo([upstream.url], { mode: 'readonly' });
 
       for (const path of ['/v2/keys/a', '/v2/config/local/proxy', '/anything']) {
-        const answer = await ask(url, path, { method });
-        expect([answer.status, answer.headers['content-length'], answer.text]).toEqual([
+        const result = await ask(url, path, { method });
+        expect([result.status, result.headers['content-length'], result.text]).toEqual([
           501,
           '0',
           '',
@@ -156,47 +156,47 @@ describe('readonly mode', () => {
 describe('member selection', () => {
   it('distributes requests evenly across members', async () => {
     const members = [await named('a'), await named('b'), await named('c')];
-    const { url } = await proxyTo(members.map((one) => one.url));
+    const { url } = await proxyTo(members.map((fake) => fake.url));
 
     for (let i = 0; i < 9; i += 1) await ask(url, '/x');
 
-    expect(members.map((one) => one.seen.length)).toEqual([3, 3, 3]);
+    expect(members.map((fake) => fake.seen.length)).toEqual([3, 3, 3]);
   });
 
   it('skips a failed member for the failure wait, then uses it again', async () => {
     const clock = new ManualClock();
-    const [good, bad] = [await named('good'), await named('bad')];
-    const { url, proxy } = await proxyTo([good.url, bad.url], { clock });
-    const port = Number(new URL(bad.url).port);
-    await bad.stop();
+    const [healthy, failing] = [await named('good'), await named('bad')];
+    const { url, proxy } = await proxyTo([healthy.url, failing.url], { clock });
+    const port = Number(new URL(failing.url).port);
+    await failing.stop();
 
     await ask(url, '/x');
     await ask(url, '/x');
-    const during = [...proxy.endpoints()];
-    const back = await named('back', port);
+    const endpointsWhileDown = [...proxy.endpoints()];
+    const recovered = await named('back', port);
     await clock.advance(5_000);
-    const after = [await ask(url, '/x'), await ask(url, '/x')].map((answer) => answer.text);
+    const bodies = [await ask(url, '/x'), await ask(url, '/x')].map((result) => result.text);
 
-    expect(during).toEqual([good.url]);
-    expect(after.sort()).toEqual(['back', 'good']);
-    expect(back.seen).toHaveLength(1);
+    expect(endpointsWhileDown).toEqual([healthy.url]);
+    expect(bodies.sort()).toEqual(['back', 'good']);
+    expect(recovered.seen).toHaveLength(1);
   });
 
   it('fails a read over to the next member after 5 s without a response', async () => {
     const clock = new ManualClock();
-    const [frozen, good] = [await member(() => undefined), await named('good')];
-    const { url, proxy } = await proxyTo([frozen.url, good.url], { clock });
-    const asked = [ask(url, '/v2/keys/a'), ask(url, '/v2/keys/a')];
+    const [frozen, healthy] = [await member(() => undefined), await named('good')];
+    const { url, proxy } = await proxyTo([frozen.url, healthy.url], { clock });
+    const pending = [ask(url, '/v2/keys/a'), ask(url, '/v2/keys/a')];
     await until(() => frozen.seen.length === 1);
 
     await clock.advance(4_999);
-    const before = [...proxy.endpoints()];
+    const endpointsBeforeTimeout = [...proxy.endpoints()];
     await clock.advance(1);
-    const answers = await Promise.all(asked);
+    const results = await Promise.all(pending);
 
-    expect(before).toEqual([frozen.url, good.url]);
-    expect(answers.map((answer) => answer.text)).toEqual(['good', 'good']);
-    expect(proxy.endpoints()).toEqual([good.url]);
+    expect(endpointsBeforeTimeout).toEqual([frozen.url, healthy.url]);
+    expect(results.map((result) => result.text)).toEqual(['good', 'good']);
+    expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 
   it.each([
@@ -204,43 +204,45 @@ describe('member selection', () => {
     ['a quorum read', 'GET', '/v2/keys/a?quorum=true&wait=true'],
   ])(
     "gives up on %s after 10 s without a response, which exceeds the member's own timeout",
-    async (_what, method, path) => {
+    async (_label, method, path) => {
       const clock = new ManualClock();
       const frozen = await member(() => undefined);
       const { url } = await proxyTo([frozen.url], { clock });
-      const asked = ask(url, path, { method });
+      const pending = ask(url, path, { method });
       await until(() => frozen.seen.length === 1);
 
       await clock.advance(9_999);
       await ask(url, '/metrics');
-      const during = frozen.sockets.size;
+      const openSockets = frozen.sockets.size;
       await clock.advance(1);
 
-      expect([during, (await asked).status]).toEqual([1, 502]);
+      expect([openSockets, (await pending).status]).toEqual([1, 502]);
     },
   );
 
   it('lets a member hold a watch indefinitely', async () => {
     const clock = new ManualClock();
-    let answer = (): void => undefined;
-    const holding = await member((response) => {
-      answer = () => void response.end('event');
+    let respond = (): void => undefined;
+    const holdingMember = await member((response) => {
+      respond = () => void response.end('event');
     });
-    const { url } = await proxyTo([holding.url], { clock });
-    const asked = ask(url, '/v2/keys/a?wait=true&recursive=true');
-    await until(() => holding.seen.length === 1);
+    const { url } = await proxyTo([holdingMember.url], { clock });
+    const pending = ask(url, '/v2/keys/a?wait=true&recursive=true');
+    await until(() => holdingMember.seen.length === 1);
 
     await clock.advance(3_600_000);
-    answer();
+    respond();
 
-    expect((await asked).text).toBe('event');
+    expect((await pending).text).toBe('event');
   });
 
   it('discovers a new member soon after another one fails', async () => {
     const [first, second] = [await named('first'), await named('second')];
     const list = [first.url];
-    const directory = await peer(() => list.map((one) => asMember(one, directory.url)));
-    const { url, proxy } = await proxyWith({ peerUrls: [directory.url] });
+    const peerServer = await peer(() =>
+      list.map((clientUrl) => asMember(clientUrl, peerServer.url)),
+    );
+    const { url, proxy } = await proxyWith({ peerUrls: [peerServer.url] });
     list.push(second.url);
     await first.stop();
 
@@ -251,28 +253,28 @@ describe('member selection', () => {
   });
 
   it("skips members that advertise the proxy's own address, under any name", async () => {
-    const free = await refusingUrl();
-    const { port } = new URL(free);
-    const good = await named('good');
-    const own = [free, `http://localhost:${port}`];
+    const unusedUrl = await refusingUrl();
+    const { port } = new URL(unusedUrl);
+    const healthy = await named('good');
+    const selfUrls = [unusedUrl, `http://localhost:${port}`];
 
-    const { proxy } = await proxyTo([...own, good.url], { listenClientUrls: [free] });
+    const { proxy } = await proxyTo([...selfUrls, healthy.url], { listenClientUrls: [unusedUrl] });
 
-    expect(proxy.endpoints()).toEqual([good.url]);
+    expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 
   it('skips every local address on its own port when it listens on all addresses', async () => {
     const { port } = new URL(await refusingUrl());
-    const good = await named('good');
-    const own = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
+    const healthy = await named('good');
+    const selfUrls = ['127.0.0.1', '127.9.0.1', 'localhost', '0.0.0.0'].map(
       (host) => `http://${host}:${port}`,
     );
 
-    const { proxy } = await proxyTo([...own, good.url], {
+    const { proxy } = await proxyTo([...selfUrls, healthy.url], {
       listenClientUrls: [`http://0.0.0.0:${port}`],
     });
 
-    expect(proxy.endpoints()).toEqual([good.url]);
+    expect(proxy.endpoints()).toEqual([healthy.url]);
   });
 });
 
@@ -297,35 +299,37 @@ describe('read and write timeouts', () => {
     const stuck = await rawMember((socket) => void socket.pause());
     const { url } = await proxyTo([stuck.url], { writeTimeoutMs: 300 });
 
-    const answer = await ask(url, '/v2/keys/a', {
+    const result = await ask(url, '/v2/keys/a', {
       method: 'PUT',
       body: Buffer.alloc(10 * 1024 * 1024),
     });
 
-    expect([answer.status, answer.text.includes('outcome of this write is unknown')]).toEqual([
+    expect([result.status, result.text.includes('outcome of this write is unknown')]).toEqual([
       502,
       true,
     ]);
   });
 
   it('does not time out a stalled response by default', async () => {
-    const answers: (() => void)[] = [];
+    const finishers: (() => void)[] = [];
     const slow = await member((response) => {
       response.writeHead(200);
       response.write('a');
-      answers.push(() => void response.end('b'));
+      finishers.push(() => void response.end('b'));
     });
-    const patient = await proxyTo([slow.url], { writeTimeoutMs: 100 });
-    const impatient = await proxyTo([slow.url], { readTimeoutMs: 100 });
-    const asked = ask(patient.url, '/v2/keys/a?wait=true');
-    await until(() => answers.length === 1);
+    const defaultProxy = await proxyTo([slow.url], { writeTimeoutMs: 100 });
+    const timeoutProxy = await proxyTo([slow.url], { readTimeoutMs: 100 });
+    const pending = ask(defaultProxy.url, '/v2/keys/a?wait=true');
+    await until(() => finishers.length === 1);
 
     // Wait until the proxy with a read timeout gives up on a request that started later.
-    const cut = await ask(impatient.url, '/v2/keys/a?wait=true').catch((error: unknown) => error);
-    answers[0]?.();
+    const timeoutError = await ask(timeoutProxy.url, '/v2/keys/a?wait=true').catch(
+      (error: unknown) => error,
+    );
+    finishers[0]?.();
 
-    expect((await asked).text).toBe('ab');
-    expect(cut).toBeInstanceOf(Error);
+    expect((await pending).text).toBe('ab');
+    expect(timeoutError).toBeInstanceOf(Error);
   });
 });
 
@@ -335,14 +339,14 @@ describe('lifecycle', () => {
     const upstream = await named('here');
     const { url, proxy } = await proxyWith({ peerUrls: [`http://127.0.0.1:${port}`] });
 
-    const early = await ask(url, '/a');
+    const beforeDiscovery = await ask(url, '/a');
     await member((response) => {
       response.setHeader('X-Etcd-Cluster-Id', 'abc');
       response.end(JSON.stringify([asMember(upstream.url)]));
     }, Number(port));
     await until(() => proxy.endpoints().length === 1);
 
-    expect([early.status, early.text]).toEqual([
+    expect([beforeDiscovery.status, beforeDiscovery.text]).toEqual([
       503,
       '{"message":"proxy: zero endpoints currently available"}',
     ]);
@@ -350,38 +354,38 @@ describe('lifecycle', () => {
   });
 
   it('fails to start if a port is in use, and closes its other listeners', async () => {
-    const other = await named('other');
-    const free = await refusingUrl();
+    const occupant = await named('other');
+    const unusedUrl = await refusingUrl();
 
-    const failure = await proxyWith({ listenClientUrls: [free, other.url] }).catch(
+    const failure = await proxyWith({ listenClientUrls: [unusedUrl, occupant.url] }).catch(
       (error: unknown) => error,
     );
 
     expect(failure).toBeInstanceOf(ProxyError);
     expect(failure).toMatchObject({ code: 'E_PROXY_LISTEN' });
     expect(String(failure)).toContain('address already in use');
-    await expect(ask(free, '/')).rejects.toThrow('ECONNREFUSED');
+    await expect(ask(unusedUrl, '/')).rejects.toThrow('ECONNREFUSED');
   });
 
   it('finishes requests in flight on close(), then aborts long polls', async () => {
-    let answer = (): void => undefined;
+    let respond = (): void => undefined;
     const upstream = await member((response, { url }) => {
-      if (url === '/slow') answer = () => void response.end('done');
+      if (url === '/slow') respond = () => void response.end('done');
       else response.flushHeaders();
     });
     const { url, proxy } = await proxyTo([upstream.url]);
     const slow = ask(url, '/slow');
-    const poll = await open(url, '/v2/keys/a?wait=true');
-    const ended = new Promise((resolve) => poll.response.on('error', resolve));
-    poll.response.resume();
+    const longPoll = await open(url, '/v2/keys/a?wait=true');
+    const aborted = new Promise((resolve) => longPoll.response.on('error', resolve));
+    longPoll.response.resume();
     await until(() => upstream.seen.length === 2);
 
     const closed = proxy.close();
-    answer();
+    respond();
 
     expect((await slow).text).toBe('done');
     await closed;
-    await ended;
+    await aborted;
     await until(() => upstream.sockets.size === 0);
     await expect(ask(url, '/')).rejects.toThrow('ECONNREFUSED');
   });
@@ -396,12 +400,13 @@ describe('members without the v2 API', () => {
     const log = new RecordingLog();
     const { url } = await proxyTo([upstream.url], { logger: log });
 
-    const answers = [await ask(url, '/v2/keys/a'), await ask(url, '/v2/keys/a')];
+    const results = [await ask(url, '/v2/keys/a'), await ask(url, '/v2/keys/a')];
 
-    expect(answers.map(({ status }) => status)).toEqual([404, 404]);
-    const told = () => log.lines.filter(({ message }) => message.includes('cannot serve clients'));
-    await until(() => told().length > 0);
-    const why = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
-    expect(told().map(({ fields }) => fields)).toEqual([{ url: upstream.url, why }]);
+    expect(results.map(({ status }) => status)).toEqual([404, 404]);
+    const errorLines = () =>
+      log.lines.filter(({ message }) => message.includes('cannot serve clients'));
+    await until(() => errorLines().length > 0);
+    const reason = 'etcd 3.4.23 does not serve the v2 API; start it with --enable-v2';
+    expect(errorLines().map(({ fields }) => fields)).toEqual([{ url: upstream.url, why: reason }]);
   });
 });

@@ -16,10 +16,14 @@ const missing = [realEtcd, realEtcdctl].filter((program) => !existsSync(program)
 if (missing.length > 0)
   console.log(`proxy: no ${missing.join(', ')}, so the tests against a real etcd are skipped`);
 
-type Running = { readonly url: string; stop(): Promise<void> };
+type RunningProcess = { readonly url: string; stop(): Promise<void> };
 
-async function start(program: string, url: string, words: readonly string[]): Promise<Running> {
-  const child = spawn(program, ['--listen-client-urls', url, ...words], {
+async function startProcess(
+  program: string,
+  url: string,
+  args: readonly string[],
+): Promise<RunningProcess> {
+  const child = spawn(program, ['--listen-client-urls', url, ...args], {
     stdio: 'ignore',
     env: { PATH: process.env['PATH'] },
   });
@@ -32,10 +36,10 @@ async function start(program: string, url: string, words: readonly string[]): Pr
     await poll(
       () =>
         ask(url, '/health').then(
-          (answer) => (answer.text.includes('true') ? true : undefined),
+          (response) => (response.text.includes('true') ? true : undefined),
           () => undefined,
         ),
-      { clock: systemClock, what: `${program} ${words.join(' ')}`, timeoutMs: 40_000 },
+      { clock: systemClock, what: `${program} ${args.join(' ')}`, timeoutMs: 40_000 },
     );
   } catch (error) {
     await stop();
@@ -44,72 +48,76 @@ async function start(program: string, url: string, words: readonly string[]): Pr
   return { url, stop };
 }
 
-function etcdctl(url: string, ...words: string[]): Promise<{ code: number; stdout: string }> {
+function etcdctl(url: string, ...args: string[]): Promise<{ code: number; stdout: string }> {
   const env = { ETCDCTL_API: '2', ETCDCTL_ENDPOINTS: url };
   return new Promise((resolve) => {
-    execFile(realEtcdctl, ['--no-sync', ...words], { env }, (error, stdout) => {
+    execFile(realEtcdctl, ['--no-sync', ...args], { env }, (error, stdout) => {
       resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout });
     });
   });
 }
 
 describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
-  const running: Running[] = [];
+  const running: RunningProcess[] = [];
   let peerUrl = '';
-  let direct = '';
+  let memberUrl = '';
   const dataDir = { path: '' };
 
-  async function proxy(program: string, mode: string, dir: string): Promise<Running> {
-    const words = ['--name', 'p', '--proxy', mode, '--data-dir', dir];
-    words.push('--initial-cluster', `m1=${peerUrl}`);
-    if (program === realEtcd) words.push('--enable-v2');
-    const one = await start(program, await refusingUrl(), words);
-    running.push(one);
-    return one;
+  async function startProxyProcess(
+    program: string,
+    mode: string,
+    dir: string,
+  ): Promise<RunningProcess> {
+    const args = ['--name', 'p', '--proxy', mode, '--data-dir', dir];
+    args.push('--initial-cluster', `m1=${peerUrl}`);
+    if (program === realEtcd) args.push('--enable-v2');
+    const instance = await startProcess(program, await refusingUrl(), args);
+    running.push(instance);
+    return instance;
   }
 
   beforeAll(async () => {
     dataDir.path = mkdtempSync(join(tmpdir(), 'corral-proxy-'));
-    [direct, peerUrl] = [await refusingUrl(), await refusingUrl()];
-    const words = ['--name', 'm1', '--enable-v2', '--data-dir', join(dataDir.path, 'm1')];
-    words.push('--advertise-client-urls', direct, '--listen-peer-urls', peerUrl);
-    words.push('--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `m1=${peerUrl}`);
-    running.push(await start(realEtcd, direct, words));
+    [memberUrl, peerUrl] = [await refusingUrl(), await refusingUrl()];
+    const args = ['--name', 'm1', '--enable-v2', '--data-dir', join(dataDir.path, 'm1')];
+    args.push('--advertise-client-urls', memberUrl, '--listen-peer-urls', peerUrl);
+    args.push('--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `m1=${peerUrl}`);
+    running.push(await startProcess(realEtcd, memberUrl, args));
   });
   afterAll(async () => {
-    for (const one of running) await one.stop();
+    for (const instance of running) await instance.stop();
     rmSync(dataDir.path, { recursive: true, force: true });
   });
 
   it("serves etcdctl, streams watches, and writes a data directory that etcd's proxy can use", async () => {
     const dir = join(dataDir.path, 'rw');
-    const ours = await proxy(ourEtcd, 'on', dir);
+    const ours = await startProxyProcess(ourEtcd, 'on', dir);
 
     const set = await etcdctl(ours.url, 'set', '/a', '1');
-    const got = await etcdctl(direct, 'get', '/a');
+    const directGet = await etcdctl(memberUrl, 'get', '/a');
     const { response } = await open(ours.url, '/v2/keys/a?wait=true');
-    await etcdctl(direct, 'set', '/a', '2');
+    await etcdctl(memberUrl, 'set', '/a', '2');
     const [event] = (await once(response, 'data')) as [Buffer];
-    const remembered = readFileSync(join(dir, 'proxy', 'cluster'), 'utf8');
+    const savedPeers = readFileSync(join(dir, 'proxy', 'cluster'), 'utf8');
     await ours.stop();
-    const theirs = await proxy(realEtcd, 'on', dir);
-    const through = await etcdctl(theirs.url, 'get', '/a');
+    const theirs = await startProxyProcess(realEtcd, 'on', dir);
+    const proxiedGet = await etcdctl(theirs.url, 'get', '/a');
 
-    expect([set, got, through]).toEqual([
+    expect([set, directGet, proxiedGet]).toEqual([
       { code: 0, stdout: '1\n' },
       { code: 0, stdout: '1\n' },
       { code: 0, stdout: '2\n' },
     ]);
     expect(JSON.parse(event.toString())).toMatchObject({ action: 'set', node: { value: '2' } });
-    expect(remembered).toBe(`{"PeerURLs":["${peerUrl}"]}`);
+    expect(savedPeers).toBe(`{"PeerURLs":["${peerUrl}"]}`);
   });
 
   it("serves reads and rejects writes in readonly mode, like etcd's proxy", async () => {
-    const ours = await proxy(ourEtcd, 'readonly', join(dataDir.path, 'ro'));
-    const theirs = await proxy(realEtcd, 'readonly', join(dataDir.path, 'ro-real'));
-    await etcdctl(direct, 'set', '/r', '1');
+    const ours = await startProxyProcess(ourEtcd, 'readonly', join(dataDir.path, 'ro'));
+    const theirs = await startProxyProcess(realEtcd, 'readonly', join(dataDir.path, 'ro-real'));
+    await etcdctl(memberUrl, 'set', '/r', '1');
 
-    const answers = await Promise.all(
+    const results = await Promise.all(
       [ours.url, theirs.url].map(async (url) => {
         const put = await ask(url, '/v2/keys/r', { method: 'PUT', body: 'value=2' });
         const head = await ask(url, '/v2/keys/r', { method: 'HEAD' });
@@ -122,7 +130,7 @@ describe.runIf(missing.length === 0)('proxy in front of a real etcd', () => {
       }),
     );
 
-    expect(answers[0]).toEqual(answers[1]);
-    expect(answers[0]).toMatchObject({ status: 501, get: { code: 0, stdout: '1\n' } });
+    expect(results[0]).toEqual(results[1]);
+    expect(results[0]).toMatchObject({ status: 501, get: { code: 0, stdout: '1\n' } });
   });
 });

@@ -11,7 +11,7 @@ import { ProxyMetrics } from '../src/proxy-metrics.js';
 import { rawMember, until } from './support/world.js';
 
 /** Sends a request for each path within one event-loop iteration. */
-function ask(url: string, paths: readonly string[], method = 'GET', headers = {}) {
+function sendBatch(url: string, paths: readonly string[], method = 'GET', headers = {}) {
   const clock = systemClock;
   const endpoints = new Endpoints(5_000);
   endpoints.refresh([url, 'http://127.0.0.1:1']);
@@ -25,69 +25,69 @@ function ask(url: string, paths: readonly string[], method = 'GET', headers = {}
   });
   onTestFinished(() => members.close());
   const probes = { allServe: () => true, servingFirst: () => Promise.resolve([]) };
-  const tools = { clock, logger: silentLogger, metrics: new ProxyMetrics(), mark: 'test' };
-  const events = { onFailure: () => undefined, onMissingPath: () => undefined };
-  const texts = paths.map(() => '');
+  const dependencies = { clock, logger: silentLogger, metrics: new ProxyMetrics(), mark: 'test' };
+  const callbacks = { onFailure: () => undefined, onMissingPath: () => undefined };
+  const bodies = paths.map(() => '');
   const clients = paths.map((path, i) => {
     const client: Client & { isGone: boolean } = {
       address: '',
       isGone: false,
       onGone: undefined,
       breakOff: () => undefined,
-      pass: ({ body }) => (texts[i] = (texts[i] ?? '') + body.toString()) !== '',
+      pass: ({ body }) => (bodies[i] = (bodies[i] ?? '') + body.toString()) !== '',
     };
     const request = { method, url: `/v2/keys/${path}`, headers, body: Buffer.alloc(0) };
-    void forward({ endpoints, members, probes, ...tools, ...events }, request, client);
+    void forward({ endpoints, members, probes, ...dependencies, ...callbacks }, request, client);
     return client;
   });
-  return { clients, texts, available: () => endpoints.list(clock.now()) };
+  return { clients, texts: bodies, available: () => endpoints.list(clock.now()) };
 }
 
-const answerTo = (path: string, more = ''): string =>
-  `HTTP/1.1 200 OK\r\n${more}Content-Length: ${path.length}\r\n\r\n${path}`;
+const responseFor = (path: string, extraHeaders = ''): string =>
+  `HTTP/1.1 200 OK\r\n${extraHeaders}Content-Length: ${path.length}\r\n\r\n${path}`;
 
 /** Starts a fake member that calls `onBatch` with the key paths that arrive in each packet. */
-const piecewise = (act: (paths: readonly string[], socket: Socket) => void) =>
+const startBatchMember = (onBatch: (paths: readonly string[], socket: Socket) => void) =>
   rawMember((socket) => {
     socket.on('data', (bytes: Buffer) =>
-      act(bytes.toString().match(/(?<=keys\/)\S+/g) ?? [], socket),
+      onBatch(bytes.toString().match(/(?<=keys\/)\S+/g) ?? [], socket),
     );
   });
 
 describe('pipelined reads', () => {
   it('sends reads together, and routes each response correctly even if a client disconnects', async () => {
-    const pieces: (() => void)[] = [];
-    const member = await piecewise((paths, socket) => {
-      pieces.push(() => void socket.write(paths.map((path) => answerTo(path)).join('')));
+    const responders: (() => void)[] = [];
+    const member = await startBatchMember((paths, socket) => {
+      responders.push(() => void socket.write(paths.map((path) => responseFor(path)).join('')));
     });
-    const { clients, texts } = ask(member.url, ['a', 'bb', 'c']);
-    await until(() => pieces.length > 0);
+    const { clients, texts: bodies } = sendBatch(member.url, ['a', 'bb', 'c']);
+    await until(() => responders.length > 0);
 
-    const [leaving] = clients;
-    if (leaving !== undefined) leaving.isGone = true;
-    leaving?.onGone?.();
-    pieces[0]?.();
-    await until(() => texts[2] !== '');
+    const [disconnecting] = clients;
+    if (disconnecting !== undefined) disconnecting.isGone = true;
+    disconnecting?.onGone?.();
+    responders[0]?.();
+    await until(() => bodies[2] !== '');
 
-    expect([texts, pieces.length]).toEqual([['', 'bb', 'c'], 1]);
+    expect([bodies, responders.length]).toEqual([['', 'bb', 'c'], 1]);
   });
 
   it.each([
-    ['responds with Connection: close', answerTo('a', 'Connection: close\r\n'), true],
+    ['responds with Connection: close', responseFor('a', 'Connection: close\r\n'), true],
     ['ends a response by closing the connection', 'HTTP/1.1 200 OK\r\n\r\na', true],
-    ['stalls during a response', answerTo('abc').slice(0, -2), false],
+    ['stalls during a response', responseFor('abc').slice(0, -2), false],
   ])(
     'retries the remaining reads without marking the member failed when it %s',
-    async (_, first, isEnd) => {
-      const member = await piecewise((paths, socket) => {
-        socket.write(paths.length === 1 ? answerTo(paths[0] ?? '') : first);
-        if (paths.length > 1 && isEnd) socket.end();
+    async (_, batchResponse, shouldClose) => {
+      const member = await startBatchMember((paths, socket) => {
+        socket.write(paths.length === 1 ? responseFor(paths[0] ?? '') : batchResponse);
+        if (paths.length > 1 && shouldClose) socket.end();
       });
 
-      const { texts, available } = ask(member.url, ['abc', 'b', 'c']);
-      await until(() => !texts.includes(''));
+      const { texts: bodies, available } = sendBatch(member.url, ['abc', 'b', 'c']);
+      await until(() => !bodies.includes(''));
 
-      expect([texts, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
+      expect([bodies, available()[0]]).toEqual([['a', 'b', 'c'], member.url]);
     },
   );
 });
@@ -97,9 +97,9 @@ it.each([
   ['reads with a password', 'GET', '', { authorization: 'Basic YTpi' }],
   ['writes', 'PUT', '', {}],
 ])('does not pipeline %s', async (_, method, query, headers) => {
-  const member = await piecewise(() => undefined);
+  const member = await startBatchMember(() => undefined);
 
-  ask(member.url, [`a${query}`, `b${query}`], method, headers);
+  sendBatch(member.url, [`a${query}`, `b${query}`], method, headers);
 
   await until(() => member.accepted() === 2);
 });

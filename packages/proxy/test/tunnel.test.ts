@@ -13,15 +13,15 @@ import { ask, named, proxyTo, rawMember, tempDir, until } from './support/world.
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 
 /** Starts a fake member that sends its name and then echoes what it receives. */
-const greeter = (name: string, act: (socket: Socket) => void = () => undefined) =>
+const startEchoMember = (name: string, onConnection: (socket: Socket) => void = () => undefined) =>
   rawMember((socket) => {
     socket.write(`<${name}>`);
     socket.pipe(socket);
-    act(socket);
+    onConnection(socket);
   });
 
 /** Connects a client and sends the HTTP/2 preface. */
-function begin(url: string): Client {
+function connectHttp2Client(url: string): Client {
   const client = new Client(url);
   client.socket.write(preface);
   return client;
@@ -29,11 +29,11 @@ function begin(url: string): Client {
 
 describe('HTTP/2 tunnel', () => {
   it('connects the client to a reachable member', async () => {
-    const member = await greeter('member');
+    const member = await startEchoMember('member');
     const { url, proxy } = await proxyTo([await refusingUrl(), member.url, await refusingUrl()]);
 
     for (let i = 0; i < 3; i += 1) {
-      const client = begin(url);
+      const client = connectHttp2Client(url);
       expect(await client.heard('SM\r\n\r\n')).toBe(`<member>${preface}`);
       client.socket.write('more');
       expect(await client.heard('more')).toBe('more');
@@ -43,15 +43,16 @@ describe('HTTP/2 tunnel', () => {
   });
 
   it('closes the connection if the member stays silent, or if no member is left', async () => {
-    const fast: Clock = {
+    const fastClock: Clock = {
       ...systemClock,
-      setTimer: (delayMs, run, more) => systemClock.setTimer(delayMs / 100, run, more),
+      setTimer: (delayMs, callback, options) =>
+        systemClock.setTimer(delayMs / 100, callback, options),
     };
     const frozen = await rawMember(() => undefined);
-    const { url, proxy } = await proxyTo([frozen.url], { clock: fast, dialTimeoutMs: 0 });
+    const { url, proxy } = await proxyTo([frozen.url], { clock: fastClock, dialTimeoutMs: 0 });
 
     for (const endpoints of [[], []]) {
-      const client = begin(url);
+      const client = connectHttp2Client(url);
       await until(() => client.isOver);
       expect(proxy.endpoints()).toEqual(endpoints);
     }
@@ -64,31 +65,31 @@ describe('HTTP/2 tunnel', () => {
     ['resets', (socket: Socket) => void socket.resetAndDestroy(), 'ECONNRESET'],
   ])(
     'propagates the end when the member %s the connection, and uses another member next time',
-    async (_, act, code) => {
+    async (_, closeSocket, code) => {
       const sockets: Socket[] = [];
       const members = ['a', 'b'].map((name) =>
-        greeter(name, (socket) => void sockets.push(socket)),
+        startEchoMember(name, (socket) => void sockets.push(socket)),
       );
-      const { url } = await proxyTo((await Promise.all(members)).map((one) => one.url));
-      const client = begin(url);
+      const { url } = await proxyTo((await Promise.all(members)).map((fake) => fake.url));
+      const client = connectHttp2Client(url);
       const errors: (string | undefined)[] = [];
       client.socket.on('error', (error: NodeJS.ErrnoException) => errors.push(error.code));
       const first = await client.heard('SM\r\n\r\n');
 
-      for (const socket of sockets) act(socket);
+      for (const socket of sockets) closeSocket(socket);
       await until(() => client.isOver);
 
       expect(errors).toEqual(code === undefined ? [] : [code]);
-      expect((await begin(url).heard('SM\r\n\r\n')).slice(0, 3)).toBe(
+      expect((await connectHttp2Client(url).heard('SM\r\n\r\n')).slice(0, 3)).toBe(
         first.includes('a') ? '<b>' : '<a>',
       );
     },
   );
 
   it('closes the member connection when the client disconnects', async () => {
-    const member = await greeter('member');
+    const member = await startEchoMember('member');
     const { url, proxy } = await proxyTo([member.url]);
-    const client = begin(url);
+    const client = connectHttp2Client(url);
     await client.heard('SM\r\n\r\n');
 
     client.socket.destroy();
@@ -100,44 +101,44 @@ describe('HTTP/2 tunnel', () => {
   it('applies backpressure for a slow client, which still receives everything', async () => {
     const mebibytes = 64;
     let written = 0;
-    const member = await greeter('member', (socket) => {
-      const more = (): void => {
+    const member = await startEchoMember('member', (socket) => {
+      const writeMore = (): void => {
         while (written < mebibytes) {
           written += 1;
           if (socket.write(Buffer.alloc(2 ** 20, 'y'))) continue;
-          socket.once('drain', more);
+          socket.once('drain', writeMore);
           return;
         }
         socket.end('the end');
       };
-      more();
+      writeMore();
     });
     const { url } = await proxyTo([member.url]);
-    const { socket } = begin(url);
+    const { socket } = connectHttp2Client(url);
     socket.removeAllListeners('data');
     socket.pause();
 
-    let quiet = 0;
-    for (let before = -1; quiet < 50; before = written) {
+    let idleChecks = 0;
+    for (let previousWritten = -1; idleChecks < 50; previousWritten = written) {
       await systemClock.sleep(2);
-      quiet = written === before && written > 0 ? quiet + 1 : 0;
+      idleChecks = written === previousWritten && written > 0 ? idleChecks + 1 : 0;
     }
     expect(written).toBeLessThan(mebibytes);
     let bytes = 0;
-    let last = '';
+    let tail = '';
     for await (const chunk of socket) {
       bytes += (chunk as Buffer).length;
-      last = (last + (chunk as Buffer).toString('latin1')).slice(-7);
+      tail = (tail + (chunk as Buffer).toString('latin1')).slice(-7);
     }
 
-    expect([bytes > mebibytes * 2 ** 20, last]).toEqual([true, 'the end']);
+    expect([bytes > mebibytes * 2 ** 20, tail]).toEqual([true, 'the end']);
   });
 
   it('rejects HTTP/2 in readonly mode, where writes cannot be detected', async () => {
-    const member = await greeter('member');
+    const member = await startEchoMember('member');
     const { url } = await proxyTo([member.url], { mode: 'readonly' });
 
-    expect(await begin(url).heard('\r\n\r\n')).toContain('HTTP/1.1 400 ');
+    expect(await connectHttp2Client(url).heard('\r\n\r\n')).toContain('HTTP/1.1 400 ');
     expect(member.accepted()).toBe(0);
   });
 });
@@ -160,7 +161,7 @@ describe.runIf(opensslFound)('HTTP/2 tunnel over TLS', () => {
     const stream = session.request({ ':path': '/a' });
     stream.setEncoding('utf8');
     let text = '';
-    for await (const part of stream) text += part as string;
+    for await (const chunk of stream) text += chunk as string;
 
     expect(text).toBe('served /a');
   });
@@ -171,34 +172,34 @@ it.each([
   ['/v3beta/lock/lock', 0],
   ['/v3alpha/election/campaign', 0],
   ['/v3/kv/put', 1],
-])('forwards the JSON call %s with %i response timeouts', async (path, count) => {
-  let limits = 0;
+])('forwards the JSON call %s with %i response timeouts', async (path, expectedCount) => {
+  let timeoutCount = 0;
   const clock: Clock = {
     ...systemClock,
-    setTimer: (delayMs, run, more) => {
-      if (delayMs === 10_000) limits += 1;
-      return systemClock.setTimer(delayMs, run, more);
+    setTimer: (delayMs, callback, options) => {
+      if (delayMs === 10_000) timeoutCount += 1;
+      return systemClock.setTimer(delayMs, callback, options);
     },
   };
   const { url } = await proxyTo([(await named('{}')).url], { clock });
 
   const { text } = await ask(url, path, { method: 'POST', body: '{}' });
 
-  expect([text, limits]).toEqual(['{}', count]);
+  expect([text, timeoutCount]).toEqual(['{}', expectedCount]);
 });
 
 describe('WebSocket tunnel', () => {
-  const ask = (url: string, path: string): Client => {
+  const requestWebSocket = (url: string, path: string): Client => {
     const client = new Client(url);
-    const more = 'Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\nX-Own: Ä';
-    client.socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n${more}\r\n\r\n`, 'latin1');
+    const upgradeHeaders = 'Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\nX-Own: Ä';
+    client.socket.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}\r\n\r\n`, 'latin1');
     return client;
   };
 
   it('passes the handshake to a member unchanged, then tunnels frames', async () => {
-    const member = await greeter('member');
+    const member = await startEchoMember('member');
     const { url } = await proxyTo([await refusingUrl(), member.url]);
-    const client = ask(url, '/v3/watch');
+    const client = requestWebSocket(url, '/v3/watch');
 
     expect(await client.heard('\r\n\r\n')).toBe(
       '<member>GET /v3/watch HTTP/1.1\r\nHost: a\r\n' +
@@ -213,10 +214,12 @@ describe('WebSocket tunnel', () => {
   it('ignores the upgrade on other paths, and rejects it in readonly mode', async () => {
     const member = await named('plain');
     const { url } = await proxyTo([member.url]);
-    const readonly = await proxyTo([member.url], { mode: 'readonly' });
+    const readonlyProxy = await proxyTo([member.url], { mode: 'readonly' });
 
-    expect(await ask(url, '/v2/keys').heard('plain')).toMatch(/^HTTP\/1\.1 200 /);
-    expect(await ask(readonly.url, '/v3/watch').heard('\r\n\r\n')).toMatch(/^HTTP\/1\.1 501 /);
-    expect(member.seen.map((one) => one.url)).toEqual(['/v2/keys']);
+    expect(await requestWebSocket(url, '/v2/keys').heard('plain')).toMatch(/^HTTP\/1\.1 200 /);
+    expect(await requestWebSocket(readonlyProxy.url, '/v3/watch').heard('\r\n\r\n')).toMatch(
+      /^HTTP\/1\.1 501 /,
+    );
+    expect(member.seen.map((fake) => fake.url)).toEqual(['/v2/keys']);
   });
 });

@@ -47,12 +47,12 @@ export class Refused extends Error {
 }
 
 /** The error for flags that contradict each other, with exit code 1. */
-export function verifying(message: string, more = ''): Refused {
-  return new Refused(1, `error verifying flags, ${message}. See 'etcd --help'.${more}`);
+export function verifying(message: string, suffix = ''): Refused {
+  return new Refused(1, `error verifying flags, ${message}. See 'etcd --help'.${suffix}`);
 }
 
 /** The error for an unknown flag or an invalid value, with exit code 2. */
-function usage(program: Program, message: string, hint = ''): Refused {
+function usageError(program: Program, message: string, hint = ''): Refused {
   return new Refused(2, `${message}${hint}\n${usageText(program)}`);
 }
 
@@ -62,56 +62,59 @@ function usage(program: Program, message: string, hint = ''): Refused {
  */
 export function collect(
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   environment: Environment,
   file?: ConfigFile,
 ): Collected {
   const warnings: string[] = [...(file?.warnings ?? [])];
-  const said = readWords(program, words, warnings);
-  const raw = file === undefined ? said : new Map(file.values);
+  const commandLineValues = parseCommandLine(program, args, warnings);
+  const rawValues = file === undefined ? commandLineValues : new Map(file.values);
   const notices =
     file === undefined
-      ? addEnvironment(program, environment, raw, warnings)
+      ? addEnvironment(program, environment, rawValues, warnings)
       : [
           `using the configuration file ${file.path}; other flags and environment variables ` +
             'are ignored',
         ];
-  const given = new Map<string, Given>();
-  const todays = todaysNames(program);
-  for (const [name, one] of raw) {
-    const today = todays.get(name);
-    if (today !== undefined) {
-      if (raw.has(today)) {
-        const both = `cannot set --${name} and --${today} at the same time`;
-        throw new Refused(1, `${both}, please use --${today} only`);
+  const explicit = new Map<string, Given>();
+  const renamedFlags = mapFormerNames(program);
+  for (const [name, entry] of rawValues) {
+    const currentName = renamedFlags.get(name);
+    if (currentName !== undefined) {
+      if (rawValues.has(currentName)) {
+        const conflict = `cannot set --${name} and --${currentName} at the same time`;
+        throw new Refused(1, `${conflict}, please use --${currentName} only`);
       }
-      warnings.push(`--${name} is the etcd 3.5 name, and was removed in 3.7: use --${today}`);
-      given.set(today, one);
+      warnings.push(`--${name} is the etcd 3.5 name, and was removed in 3.7: use --${currentName}`);
+      explicit.set(currentName, entry);
       continue;
     }
-    const modern = program.legacyAddresses.get(name);
-    if (modern !== undefined && raw.has(modern)) {
-      throw verifying(`Set only one of flags -${modern} and -${name}`);
+    const replacement = program.legacyAddresses.get(name);
+    if (replacement !== undefined && rawValues.has(replacement)) {
+      throw verifying(`Set only one of flags -${replacement} and -${name}`);
     }
-    if (modern === undefined) {
-      given.set(name, one);
+    if (replacement === undefined) {
+      explicit.set(name, entry);
       continue;
     }
-    checkLegacyAddress(program, one);
-    given.set(modern, { value: `${legacyScheme(name, raw)}://${one.value}`, where: one.where });
+    checkLegacyAddress(program, entry);
+    explicit.set(replacement, {
+      value: `${legacyScheme(name, rawValues)}://${entry.value}`,
+      where: entry.where,
+    });
   }
-  listenWhereLegacyAdvertises(raw, given);
+  deriveLegacyListenUrls(rawValues, explicit);
   const values = new Map<string, string>();
   for (const flag of program.flags) {
-    const one = given.get(flag.name);
-    if (one !== undefined) checkValue(program, flag, one);
-    values.set(flag.name, one?.value ?? flag.fallback);
+    const entry = explicit.get(flag.name);
+    if (entry !== undefined) checkValue(program, flag, entry);
+    values.set(flag.name, entry?.value ?? flag.fallback);
   }
-  return { values, given: new Set(given.keys()), warnings, notices };
+  return { values, given: new Set(explicit.keys()), warnings, notices };
 }
 
 /** Maps each flag's former name to its current name. */
-function todaysNames({ flags }: Program): ReadonlyMap<string, string> {
+function mapFormerNames({ flags }: Program): ReadonlyMap<string, string> {
   return new Map(
     flags.flatMap(({ name, formerly }) => (formerly === undefined ? [] : [[formerly, name]])),
   );
@@ -120,10 +123,10 @@ function todaysNames({ flags }: Program): ReadonlyMap<string, string> {
 /** Returns the configuration file named on the command line or in the environment, unless `--version` is given. */
 export function configFileOf(
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   environment: Environment,
 ): string | undefined {
-  const path = saidOf('config-file', program, words, environment);
+  const path = saidOf('config-file', program, args, environment);
   return path === '' ? undefined : path;
 }
 
@@ -134,61 +137,61 @@ export function configFileOf(
 export function saidOf(
   name: string,
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   environment: Environment,
 ): string | undefined {
-  const parsed = parseGoFlags(words, knownFlags(program));
+  const parsed = parseGoFlags(args, declaredFlags(program));
   if (!parsed.ok || parsed.flags.values.has('version')) return undefined;
   return parsed.flags.values.get(name) ?? environment[variableOf(name)];
 }
 
-function knownFlags(program: Program): ReadonlyMap<string, { readonly boolean: boolean }> {
-  const known = new Map<string, { boolean: boolean }>();
+function declaredFlags(program: Program): ReadonlyMap<string, { readonly boolean: boolean }> {
+  const declared = new Map<string, { boolean: boolean }>();
   for (const { name, formerly, kind } of program.flags) {
-    known.set(name, { boolean: kind === 'boolean' });
-    if (formerly !== undefined) known.set(formerly, { boolean: kind === 'boolean' });
+    declared.set(name, { boolean: kind === 'boolean' });
+    if (formerly !== undefined) declared.set(formerly, { boolean: kind === 'boolean' });
   }
   for (const name of [...program.refused, ...program.legacyAddresses.keys()]) {
-    known.set(name, { boolean: false });
+    declared.set(name, { boolean: false });
   }
   for (const name of program.ignored) {
-    known.set(name, { boolean: ['force', 'snapshot', 'v', 'vv'].includes(name) });
+    declared.set(name, { boolean: ['force', 'snapshot', 'v', 'vv'].includes(name) });
   }
-  return known;
+  return declared;
 }
 
-function readWords(
+function parseCommandLine(
   program: Program,
-  words: readonly string[],
+  args: readonly string[],
   warnings: string[],
 ): Map<string, Given> {
-  const known = knownFlags(program);
-  const parsed = parseGoFlags(words, known);
+  const declared = declaredFlags(program);
+  const parsed = parseGoFlags(args, declared);
   if (!parsed.ok) {
     const { problem } = parsed;
     if (problem.kind === 'help') throw new Refused(0, helpText(program));
-    const near =
-      problem.kind === 'unknown' ? nearestName(problem.flag, [...known.keys()]) : undefined;
-    throw usage(
+    const suggestion =
+      problem.kind === 'unknown' ? nearestName(problem.flag, [...declared.keys()]) : undefined;
+    throw usageError(
       program,
       goFlagsMessage(problem),
-      near === undefined ? '' : `. Did you mean -${near}?`,
+      suggestion === undefined ? '' : `. Did you mean -${suggestion}?`,
     );
   }
   const { values, rest } = parsed.flags;
   if (rest.length > 0) throw verifying(`'${rest[0] ?? ''}' is not a valid flag`);
-  const raw = new Map<string, Given>();
+  const rawValues = new Map<string, Given>();
   for (const [name, value] of values) {
     if (program.refused.includes(name)) {
-      throw usage(program, `flag "-${name}" is no longer supported.`);
+      throw usageError(program, `flag "-${name}" is no longer supported.`);
     }
     if (program.ignored.includes(name)) {
       warnings.push(`flag "-${name}" is no longer supported - ignoring.`);
     } else {
-      raw.set(name, { value, where: `flag -${name}` });
+      rawValues.set(name, { value, where: `flag -${name}` });
     }
   }
-  return raw;
+  return rawValues;
 }
 
 /** These URLs are secrets: one admits a member to the cluster, and the other may contain a proxy password. */
@@ -201,43 +204,43 @@ const secretFlags = ['discovery', 'discovery-proxy'];
 function addEnvironment(
   program: Program,
   environment: Environment,
-  raw: Map<string, Given>,
+  rawValues: Map<string, Given>,
   warnings: string[],
 ): string[] {
-  const { flags, refused: refusedFlags, ignored: ignoredFlags, legacyAddresses } = program;
+  const { flags, refused: removedFlags, ignored: ignoredFlags, legacyAddresses } = program;
   const notices: string[] = [];
   const names = [
-    ...flags.map((one) => one.name),
-    ...todaysNames(program).keys(),
+    ...flags.map((flag) => flag.name),
+    ...mapFormerNames(program).keys(),
     ...legacyAddresses.keys(),
   ];
-  const nameOf = new Map(names.map((name) => [variableOf(name), name]));
-  const refused = new Set(refusedFlags.map(variableOf));
-  const ignored = new Set(ignoredFlags.map(variableOf));
-  const onLine = new Set(raw.keys());
-  if (program.name === 'etcd') checkShadowed(onLine, environment);
+  const flagsByVariable = new Map(names.map((name) => [variableOf(name), name]));
+  const removedVariables = new Set(removedFlags.map(variableOf));
+  const ignoredVariables = new Set(ignoredFlags.map(variableOf));
+  const commandLineFlags = new Set(rawValues.keys());
+  if (program.name === 'etcd') checkShadowed(commandLineFlags, environment);
   const variables = Object.keys(environment).filter((name) => name.startsWith('ETCD_'));
   for (const variable of variables.sort()) {
     const value = environment[variable];
-    const name = nameOf.get(variable);
+    const name = flagsByVariable.get(variable);
     if (value === undefined || value === '' || variable === 'ETCD_UNSUPPORTED_ARCH') continue;
-    if (refused.has(variable)) {
+    if (removedVariables.has(variable)) {
       throw new Refused(1, `the variable ${variable} is no longer supported. Unset it`);
     }
-    if (ignored.has(variable)) {
+    if (ignoredVariables.has(variable)) {
       warnings.push(`the variable ${variable} is no longer supported - ignoring.`);
     } else if (name === undefined || name === 'version') {
-      const near = nearestName(variable, [...nameOf.keys()]);
-      const hint = near === undefined ? '' : `; did you mean ${near}?`;
+      const suggestion = nearestName(variable, [...flagsByVariable.keys()]);
+      const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
       warnings.push(`unrecognized environment variable ${variable}=${value}${hint}`);
-    } else if (onLine.has(name)) {
+    } else if (commandLineFlags.has(name)) {
       warnings.push(
         `recognized environment variable ${variable}, but unused: shadowed by corresponding flag`,
       );
     } else {
-      raw.set(name, { value, where: variable });
-      const shown = secretFlags.includes(name) ? '(not shown)' : value;
-      notices.push(`recognized and used environment variable ${variable}=${shown}`);
+      rawValues.set(name, { value, where: variable });
+      const loggedValue = secretFlags.includes(name) ? '(not shown)' : value;
+      notices.push(`recognized and used environment variable ${variable}=${loggedValue}`);
     }
   }
   return notices;
@@ -247,8 +250,10 @@ function addEnvironment(
  * Rejects a flag whose variable is also set, even to an empty value, because etcd does not choose
  * between the two.
  */
-function checkShadowed(onLine: ReadonlySet<string>, environment: Environment): void {
-  const shadowed = [...onLine].find((name) => environment[variableOf(name)] !== undefined);
+function checkShadowed(commandLineFlags: ReadonlySet<string>, environment: Environment): void {
+  const shadowed = [...commandLineFlags].find(
+    (name) => environment[variableOf(name)] !== undefined,
+  );
   if (shadowed === undefined) return;
   throw new Refused(
     1,
@@ -258,15 +263,17 @@ function checkShadowed(onLine: ReadonlySet<string>, environment: Environment): v
 }
 
 /** Returns https if the flag's side (client or peer) has certificates (etcd 2.3, pkg/flags/urls.go). */
-function legacyScheme(name: string, raw: ReadonlyMap<string, unknown>): 'http' | 'https' {
+function legacyScheme(name: string, rawValues: ReadonlyMap<string, unknown>): 'http' | 'https' {
   const prefix = name.startsWith('peer-') ? 'peer-' : '';
-  return raw.has(`${prefix}cert-file`) && raw.has(`${prefix}key-file`) ? 'https' : 'http';
+  return rawValues.has(`${prefix}cert-file`) && rawValues.has(`${prefix}key-file`)
+    ? 'https'
+    : 'http';
 }
 
 /** Checks for the form ip:port (etcd 2.3, pkg/flags/ipaddressport.go). */
-function checkLegacyAddress(program: Program, { value, where }: Given): void {
+function checkLegacyAddress(program: Program, { value, where: source }: Given): void {
   const [, ip, port] = /^([^:]*):(.*)$/.exec(value) ?? [];
-  const why =
+  const reason =
     ip === undefined || port === undefined
       ? 'bad format in address specification'
       : isIP(ip) === 0
@@ -274,73 +281,81 @@ function checkLegacyAddress(program: Program, { value, where }: Given): void {
         : /^\d{1,5}$/.test(port)
           ? undefined
           : `strconv.ParseInt: parsing "${port}": invalid syntax`;
-  if (why !== undefined) throw badValue(program, { value, where }, `${why} (expected ip:port)`);
+  if (reason !== undefined)
+    throw invalidValueError(program, { value, where: source }, `${reason} (expected ip:port)`);
 }
 
-function badValue(program: Program, { value, where }: Given, why: string): Refused {
-  const text = `invalid value "${value}" for ${where}: ${why}`;
-  return where.startsWith('flag') ? usage(program, text) : new Refused(1, text);
+function invalidValueError(
+  program: Program,
+  { value, where: source }: Given,
+  reason: string,
+): Refused {
+  const text = `invalid value "${value}" for ${source}: ${reason}`;
+  return source.startsWith('flag') ? usageError(program, text) : new Refused(1, text);
 }
 
 /** With only -addr, etcd listens on that port on all addresses. The same applies to -peer-addr. */
-function listenWhereLegacyAdvertises(
-  raw: ReadonlyMap<string, Given>,
-  given: Map<string, Given>,
+function deriveLegacyListenUrls(
+  rawValues: ReadonlyMap<string, Given>,
+  explicit: Map<string, Given>,
 ): void {
   const pairs = [
     ['addr', 'listen-client-urls'],
     ['peer-addr', 'listen-peer-urls'],
   ] as const;
-  for (const [advertised, listened] of pairs) {
-    const one = raw.get(advertised);
-    if (one === undefined || given.has(listened)) continue;
-    const port = /:(\d+)$/.exec(one.value)?.[1];
+  for (const [advertiseFlag, listenFlag] of pairs) {
+    const entry = rawValues.get(advertiseFlag);
+    if (entry === undefined || explicit.has(listenFlag)) continue;
+    const port = /:(\d+)$/.exec(entry.value)?.[1];
     if (port !== undefined)
-      given.set(listened, { ...one, value: `${legacyScheme(advertised, raw)}://[::]:${port}` });
+      explicit.set(listenFlag, {
+        ...entry,
+        value: `${legacyScheme(advertiseFlag, rawValues)}://[::]:${port}`,
+      });
   }
 }
 
-function checkValue(program: Program, flag: Flag, given: Given): void {
-  const { value } = given;
-  const fail = (why: string): Refused => badValue(program, given, why);
+function checkValue(program: Program, flag: Flag, entry: Given): void {
+  const { value } = entry;
+  const invalid = (reason: string): Refused => invalidValueError(program, entry, reason);
   switch (flag.kind) {
     case 'number':
       if (parseGoUnsigned(value) === undefined) {
-        throw fail(`strconv.ParseUint: parsing "${value}": invalid syntax`);
+        throw invalid(`strconv.ParseUint: parsing "${value}": invalid syntax`);
       }
       break;
     case 'integer':
       if (parseGoInteger(value) === undefined) {
-        throw fail(`strconv.ParseInt: parsing "${value}": invalid syntax`);
+        throw invalid(`strconv.ParseInt: parsing "${value}": invalid syntax`);
       }
       break;
     case 'duration':
       if (parseGoDuration(value) === undefined) {
-        throw fail(`time: invalid duration "${value}" (use a value such as 5s or 1h30m)`);
+        throw invalid(`time: invalid duration "${value}" (use a value such as 5s or 1h30m)`);
       }
       break;
     case 'boolean':
       if (parseGoBoolean(value) === undefined) {
-        throw fail(`strconv.ParseBool: parsing "${value}": invalid syntax`);
+        throw invalid(`strconv.ParseBool: parsing "${value}": invalid syntax`);
       }
       break;
     case 'choice':
       if (flag.choices?.includes(value) !== true) {
-        throw fail(`invalid value. Choose one of ${flag.choices?.join(', ') ?? ''}`);
+        throw invalid(`invalid value. Choose one of ${flag.choices?.join(', ') ?? ''}`);
       }
       break;
     case 'urls':
       try {
         parseUrls(value);
       } catch (error) {
-        throw fail(error instanceof Error ? error.message : '');
+        throw invalid(error instanceof Error ? error.message : '');
       }
       break;
     case 'features':
       try {
         flag.check?.(value);
       } catch (error) {
-        throw fail(error instanceof Error ? error.message : '');
+        throw invalid(error instanceof Error ? error.message : '');
       }
       break;
     case 'text':

@@ -58,19 +58,19 @@ export async function joinDiscovery(
     .map((url) => `${options.name}=${url}`)
     .sort()
     .join(',');
-  const first = await client.list();
-  if (isFullWithout(first, id)) return full(options, first);
+  const initialListing = await client.list();
+  if (isFullWithout(initialListing, id)) return clusterFullResult(options, initialListing);
   await client.register(id, value);
   for (;;) {
     const listing = await client.list();
     if (isFullWithout(listing, id)) {
       await client.unregister(id);
-      return full(options, listing);
+      return clusterFullResult(options, listing);
     }
-    const found = listing.registrations.slice(0, listing.size);
-    if (found.length >= listing.size) {
+    const members = listing.registrations.slice(0, listing.size);
+    if (members.length >= listing.size) {
       options.logger.info(`found ${listing.size} needed peer(s)`);
-      return { kind: 'cluster', cluster: clusterOf(options, found) };
+      return { kind: 'cluster', cluster: buildCluster(options, members) };
     }
     await client.waitForMore(listing);
   }
@@ -83,65 +83,65 @@ export async function readDiscovery(
   const client = new DiscoveryClient(options);
   for (;;) {
     const listing = await client.list();
-    const found = listing.registrations.slice(0, listing.size);
-    if (found.length >= listing.size) return clusterOf(options, found);
+    const members = listing.registrations.slice(0, listing.size);
+    if (members.length >= listing.size) return buildCluster(options, members);
     await client.waitForMore(listing);
   }
 }
 
 class DiscoveryClient {
   readonly #options: DiscoveryOptions;
-  readonly #pauses: { next(): number; reset(): void };
+  readonly #backoff: { next(): number; reset(): void };
 
   constructor(options: DiscoveryOptions) {
     this.#options = options;
     const { prng } = options;
-    this.#pauses = backoff({ firstMs: 250, maxMs: 60_000, jitter: 0.2, prng });
+    this.#backoff = backoff({ firstMs: 250, maxMs: 60_000, jitter: 0.2, prng });
   }
 
   /** Fetches the cluster size and the registrations, in order of creation. */
   async list(): Promise<Listing> {
     const query = 'quorum=false&recursive=false&sorted=false';
-    const sizeAnswer = await this.#retry({
+    const sizeResponse = await this.#sendWithRetry({
       method: 'GET',
       url: this.#url(`/_config/size?${query}`),
       timeoutMs: requestTimeoutMs,
     });
-    const size = parseSize(this.#parse(sizeAnswer));
-    const answer = await this.#retry({
+    const size = parseSize(this.#parse(sizeResponse));
+    const response = await this.#sendWithRetry({
       method: 'GET',
       url: this.#url(`?${query}`),
       timeoutMs: requestTimeoutMs,
     });
-    const registrations = (this.#parse(answer).node?.nodes ?? [])
-      .filter((node) => lastName(node.key) !== '_config')
+    const registrations = (this.#parse(response).node?.nodes ?? [])
+      .filter((node) => baseName(node.key) !== '_config')
       .map((node) => ({
-        key: lastName(node.key),
+        key: baseName(node.key),
         value: node.value ?? '',
         createdIndex: BigInt(node.createdIndex ?? '0'),
       }))
       .sort((a, b) => (a.createdIndex < b.createdIndex ? -1 : 1));
-    this.#pauses.reset();
-    return { size, registrations, etcdIndex: answer.etcdIndex };
+    this.#backoff.reset();
+    return { size, registrations, etcdIndex: response.etcdIndex };
   }
 
   /** Creates this member's key. A key that an earlier run of this member created counts as success. */
   async register(id: string, value: string): Promise<void> {
     const { stateFile, url, dataDir } = this.#options;
-    const remembered = await readFile(stateFile, 'utf8').catch(() => '');
-    const note = JSON.stringify({ url, id, value });
+    const savedState = await readFile(stateFile, 'utf8').catch(() => '');
+    const state = JSON.stringify({ url, id, value });
     await mkdir(dirname(stateFile), { recursive: true, mode: 0o700 });
-    await writeFile(`${stateFile}.tmp`, note, { mode: 0o600 });
+    await writeFile(`${stateFile}.tmp`, state, { mode: 0o600 });
     await rename(`${stateFile}.tmp`, stateFile);
-    const answer = await this.#retry({
+    const response = await this.#sendWithRetry({
       method: 'PUT',
       url: this.#url(`/${id}?prevExist=false`),
       body: `value=${encodeURIComponent(value)}`,
       timeoutMs: requestTimeoutMs,
     });
-    if (answer.status === 201 || answer.status === 200) return;
-    if (answer.status === 412) {
-      if (remembered === note || (await this.#isOwn(id, value))) return;
+    if (response.status === 201 || response.status === 200) return;
+    if (response.status === 412) {
+      if (savedState === state || (await this.#isOwnRegistration(id, value))) return;
       throw new BootstrapError(
         'E_DISCOVERY',
         `member "${this.#options.name}" has previously registered with discovery service token ` +
@@ -150,13 +150,13 @@ class DiscoveryClient {
           'or use a new discovery token if the previous bootstrap failed.',
       );
     }
-    this.#parse(answer);
+    this.#parse(response);
   }
 
   /** Removes this member's key, because the cluster was complete before it registered. */
   async unregister(id: string): Promise<void> {
     await rm(this.#options.stateFile, { force: true });
-    await this.#exchange({
+    await this.#send({
       method: 'DELETE',
       url: this.#url(`/${id}`),
       timeoutMs: requestTimeoutMs,
@@ -166,18 +166,18 @@ class DiscoveryClient {
   /** Returns when a key under the token changes, or after an error and a backoff delay. */
   async waitForMore({ registrations, size, etcdIndex }: Listing): Promise<void> {
     const missing = size - registrations.length;
-    const found = `found ${registrations.length} peer(s)`;
-    this.#options.logger.info(`${found}, waiting for ${missing} more`);
+    const progress = `found ${registrations.length} peer(s)`;
+    this.#options.logger.info(`${progress}, waiting for ${missing} more`);
     const url = this.#url(`?recursive=true&wait=true&waitIndex=${etcdIndex + 1}`);
     try {
-      const answer = await this.#exchange({ method: 'GET', url, timeoutMs: waitTimeoutMs });
+      const response = await this.#send({ method: 'GET', url, timeoutMs: waitTimeoutMs });
       // Treat these responses as errors, so that the client backs off instead of flooding the
       // service with requests.
-      if (answer.status !== 200)
-        throw new Error(`it responded to a watch with status ${answer.status}`);
-      if (answer.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
+      if (response.status !== 200)
+        throw new Error(`it responded to a watch with status ${response.status}`);
+      if (response.etcdIndex === 0) throw new Error('its response has no X-Etcd-Index header');
     } catch (error) {
-      await this.#pause('waiting for other nodes', error);
+      await this.#backOff('waiting for other nodes', error);
     }
   }
 
@@ -185,44 +185,46 @@ class DiscoveryClient {
    * After a PUT that timed out, the retry finds a key that looks like another member's. The value
    * shows whether it is ours.
    */
-  async #isOwn(id: string, value: string): Promise<boolean> {
+  async #isOwnRegistration(id: string, value: string): Promise<boolean> {
     const { stateFile } = this.#options;
     const state = await readFile(stateFile, 'utf8').catch(() => '');
     if (!state.includes(id) || !this.#retried) return false;
     const listing = await this.list();
-    return listing.registrations.some((one) => one.key === id && one.value === value);
+    return listing.registrations.some(
+      (registration) => registration.key === id && registration.value === value,
+    );
   }
 
   #retried = false;
 
   /** Retries indefinitely on connection errors and 5xx responses. */
-  async #retry(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
+  async #sendWithRetry(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
     for (;;) {
       try {
-        const answer = await this.#exchange(request);
-        if (answer.status < 500) return answer;
-        throw new Error(`the discovery service responded with status ${answer.status}`);
+        const response = await this.#send(request);
+        if (response.status < 500) return response;
+        throw new Error(`the discovery service responded with status ${response.status}`);
       } catch (error) {
         if (error instanceof BootstrapError) throw error;
         this.#retried = true;
-        await this.#pause('cluster status check', error);
+        await this.#backOff('cluster status check', error);
       }
     }
   }
 
-  async #pause(what: string, error: unknown): Promise<void> {
+  async #backOff(operation: string, error: unknown): Promise<void> {
     const { signal, clock, logger, url } = this.#options;
     signal?.throwIfAborted();
-    const pauseMs = this.#pauses.next();
+    const pauseMs = this.#backoff.next();
     const endpoint = new URL(url).origin;
-    logger.warn(`discovery: ${what}: error connecting to ${endpoint}, retrying`, {
+    logger.warn(`discovery: ${operation}: error connecting to ${endpoint}, retrying`, {
       inMs: Math.round(pauseMs),
       error: errorMessage(error),
     });
     await clock.sleep(pauseMs, { signal });
   }
 
-  #exchange(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
+  #send(request: DiscoveryRequest): Promise<DiscoveryAnswer> {
     const { signal } = this.#options;
     return discoveryExchange(this.#options, { ...request, signal });
   }
@@ -235,28 +237,28 @@ class DiscoveryClient {
   }
 
   /** Parses an etcd response, and throws if it is an error. */
-  #parse(answer: DiscoveryAnswer): EtcdAnswer {
-    const parsed = parseAnswer(answer.body);
+  #parse(response: DiscoveryAnswer): EtcdResponse {
+    const parsed = parseResponse(response.body);
     if (parsed === undefined) {
-      const why = isUnknownPath(answer)
+      const reason = isUnknownPath(response)
         ? ': the path was not found; etcd 3.4 and 3.5 need --enable-v2'
         : '';
-      throw this.#fatal(`discovery: bad discovery endpoint${why}`);
+      throw this.#fatalError(`discovery: bad discovery endpoint${reason}`);
     }
     if (parsed.errorCode !== undefined) {
       const { errorCode, message = '', cause = '' } = parsed;
       if (errorCode === 100) {
-        throw this.#fatal('discovery: token not found or expired');
+        throw this.#fatalError('discovery: token not found or expired');
       }
-      throw this.#fatal(`${errorCode}: ${message} (${cause})`);
+      throw this.#fatalError(`${errorCode}: ${message} (${cause})`);
     }
     return parsed;
   }
 
-  #fatal(why: string): BootstrapError {
+  #fatalError(reason: string): BootstrapError {
     return new BootstrapError(
       'E_DISCOVERY',
-      `failed to join discovery cluster (${why}). discovery token ${this.#options.url} was used, ` +
+      `failed to join discovery cluster (${reason}). discovery token ${this.#options.url} was used, ` +
         'but failed to bootstrap the cluster. please generate a new discovery token and try to ' +
         'bootstrap again.',
     );
@@ -270,14 +272,14 @@ type EtcdNode = {
   readonly createdIndex?: string;
   readonly nodes?: readonly EtcdNode[];
 };
-type EtcdAnswer = {
+type EtcdResponse = {
   readonly node?: EtcdNode;
   readonly errorCode?: number;
   readonly message?: string;
   readonly cause?: string;
 };
 
-function parseAnswer(body: string): EtcdAnswer | undefined {
+function parseResponse(body: string): EtcdResponse | undefined {
   try {
     const quoted = body.replace(/"createdIndex":\s*(\d+)/g, '"createdIndex":"$1"');
     const parsed: unknown = JSON.parse(quoted);
@@ -287,8 +289,8 @@ function parseAnswer(body: string): EtcdAnswer | undefined {
   }
 }
 
-function parseSize(answer: EtcdAnswer): number {
-  const text = answer.node?.value ?? '';
+function parseSize(response: EtcdResponse): number {
+  const text = response.node?.value ?? '';
   const size = /^\d+$/.test(text) ? Number(text) : 0;
   if (size > 0) return size;
   throw new BootstrapError(
@@ -299,20 +301,22 @@ function parseSize(answer: EtcdAnswer): number {
 }
 
 function isFullWithout(listing: Listing, id: string): boolean {
-  const first = listing.registrations.slice(0, listing.size);
-  return first.length >= listing.size && !first.some((one) => one.key === id);
+  const members = listing.registrations.slice(0, listing.size);
+  return members.length >= listing.size && !members.some((registration) => registration.key === id);
 }
 
-function full(options: DiscoveryOptions, listing: Listing): DiscoveryResult {
-  const cluster = clusterOf(options, listing.registrations.slice(0, listing.size));
+function clusterFullResult(options: DiscoveryOptions, listing: Listing): DiscoveryResult {
+  const cluster = buildCluster(options, listing.registrations.slice(0, listing.size));
   return { kind: 'full', cluster };
 }
 
-function clusterOf(
+function buildCluster(
   options: DiscoveryOptions,
   registrations: readonly Registration[],
 ): Map<string, string[]> {
-  const text = registrations.map((one) => one.value.replace(/&(?=[^=&]*=)/g, ',')).join(',');
+  const text = registrations
+    .map((registration) => registration.value.replace(/&(?=[^=&]*=)/g, ','))
+    .join(',');
   let cluster: Map<string, string[]>;
   try {
     cluster = parseInitialCluster(text);
@@ -331,6 +335,6 @@ function clusterOf(
   );
 }
 
-function lastName(key: string): string {
+function baseName(key: string): string {
   return key.slice(key.lastIndexOf('/') + 1);
 }

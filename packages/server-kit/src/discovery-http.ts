@@ -27,24 +27,24 @@ export type DiscoveryAnswer = {
 };
 
 const bytesMax = 1024 * 1024;
-const form = { 'Content-Type': 'application/x-www-form-urlencoded' };
-const words = { service: 'the discovery service', proxySetting: '-discovery-proxy ' };
+const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
+const labels = { service: 'the discovery service', proxySetting: '-discovery-proxy ' };
 
 /** Rejects with the system error or the abort reason. */
 export async function discoveryExchange(
   { dialMap, trusted, proxy }: DiscoveryHttpOptions,
-  { method, url, body, timeoutMs, signal: given }: DiscoveryRequest,
+  { method, url, body, timeoutMs, signal: callerSignal }: DiscoveryRequest,
 ): Promise<DiscoveryAnswer> {
   const signals = [
-    given,
+    callerSignal,
     timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs),
   ].filter((signal) => signal !== undefined);
   const signal = signals.length === 0 ? undefined : AbortSignal.any(signals);
-  const headers = body === undefined ? {} : form;
-  const answer = await httpExchange(
-    { dialMap, trusted, words, proxyFor: () => proxy },
+  const headers = body === undefined ? {} : formHeaders;
+  const response = await httpExchange(
+    { dialMap, trusted, words: labels, proxyFor: () => proxy },
     { method, url, headers, body, signal, bytesMax },
   );
-  const etcdIndex = Number(answer.headers['x-etcd-index'] ?? 0);
-  return { status: answer.status, etcdIndex, body: answer.body.toString('utf8') };
+  const etcdIndex = Number(response.headers['x-etcd-index'] ?? 0);
+  return { status: response.status, etcdIndex, body: response.body.toString('utf8') };
 }

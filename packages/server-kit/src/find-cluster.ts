@@ -26,13 +26,13 @@ export async function initialClusterOf(
   const { config, logger } = options;
   const { discoverySrv: domain, discoverySrvName: suffix, name } = config;
   if (domain === undefined) return config.initialCluster;
-  const [{ srvCluster }, names] = [await import('./srv.js'), await namesOf(options)];
+  const [{ srvCluster }, resolver] = [await import('./srv.js'), await namesOf(options)];
   const peerUrls = config.initialAdvertisePeerUrls;
-  return srvCluster({ domain, suffix, name, names, logger, peerUrls });
+  return srvCluster({ domain, suffix, name, names: resolver, logger, peerUrls });
 }
 
-export async function namesOf({ names }: ServerContext): Promise<Names> {
-  return names ?? (await import('./srv.js')).systemNames();
+export async function namesOf({ names: resolver }: ServerContext): Promise<Names> {
+  return resolver ?? (await import('./srv.js')).systemNames();
 }
 
 export function discoveryStateFile(config: BootstrapConfig): string {

@@ -17,10 +17,10 @@ export function consoleLine(json: string): string {
 `;
 }
 
-const order: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
+const severityOrder: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
 /** A level may be given by its full name, its first letter or its number (capnslog, ParseLevel). */
-const levels: ReadonlyMap<string, LogLevel> = new Map([
+const levelsByName: ReadonlyMap<string, LogLevel> = new Map([
   ...(['CRITICAL', 'C', 'ERROR', '0', 'E'] as const).map((name) => [name, 'error'] as const),
   ...(['1', 'WARNING', 'W'] as const).map((name) => [name, 'warn'] as const),
   ...(['2', 'NOTICE', 'N', '3', 'INFO', 'I'] as const).map((name) => [name, 'info'] as const),
@@ -35,42 +35,42 @@ export function parsePackageLevels(text: string): {
   readonly levels: ReadonlyMap<string, LogLevel>;
   readonly warning: string | undefined;
 } {
-  const found = new Map<string, LogLevel>();
-  if (text === '') return { levels: found, warning: undefined };
-  const refuse = (why: string): ReturnType<typeof parsePackageLevels> => ({
+  const packageLevels = new Map<string, LogLevel>();
+  if (text === '') return { levels: packageLevels, warning: undefined };
+  const withWarning = (reason: string): ReturnType<typeof parsePackageLevels> => ({
     levels: new Map(),
-    warning: `couldn't parse log level string: ${why}, continuing with default levels`,
+    warning: `couldn't parse log level string: ${reason}, continuing with default levels`,
   });
   for (const setting of text.split(',')) {
-    const [name = '', word, more] = setting.split('=');
-    if (word === undefined || more !== undefined) {
-      return refuse(`oddly structured \`pkg=level\` option: ${setting}`);
+    const [name = '', levelName, extra] = setting.split('=');
+    if (levelName === undefined || extra !== undefined) {
+      return withWarning(`oddly structured \`pkg=level\` option: ${setting}`);
     }
-    const level = levels.get(word);
-    if (level === undefined) return refuse(`couldn't parse log level ${word}`);
-    found.set(name, level);
+    const level = levelsByName.get(levelName);
+    if (level === undefined) return withWarning(`couldn't parse log level ${levelName}`);
+    packageLevels.set(name, level);
   }
-  return { levels: found, warning: undefined };
+  return { levels: packageLevels, warning: undefined };
 }
 
 /** The log levels of a process, which can change at run time. */
 export class LogLevels {
-  #all: LogLevel;
+  #defaultLevel: LogLevel;
   #byPackage: ReadonlyMap<string, LogLevel>;
 
-  constructor(all: LogLevel, byPackage: ReadonlyMap<string, LogLevel>) {
-    this.#all = byPackage.get('*') ?? all;
+  constructor(defaultLevel: LogLevel, byPackage: ReadonlyMap<string, LogLevel>) {
+    this.#defaultLevel = byPackage.get('*') ?? defaultLevel;
     this.#byPackage = byPackage;
   }
 
   /** Sets one level for every package, like etcd's /config/local/log. */
   setAll(level: LogLevel): void {
-    this.#all = level;
+    this.#defaultLevel = level;
     this.#byPackage = new Map();
   }
 
   isOn(name: LogPackage, level: LogLevel): boolean {
-    const least = this.#byPackage.get(name) ?? this.#all;
-    return order.indexOf(level) >= order.indexOf(least);
+    const minLevel = this.#byPackage.get(name) ?? this.#defaultLevel;
+    return severityOrder.indexOf(level) >= severityOrder.indexOf(minLevel);
   }
 }

@@ -70,17 +70,20 @@ export function usageText({ name }: Program): string {
 export function helpText(program: Program): string {
   const lines = [usageText(program), ''];
   let group = '';
-  for (const one of program.flags) {
-    if (one.group !== group) {
-      group = one.group;
+  for (const flag of program.flags) {
+    if (flag.group !== group) {
+      group = flag.group;
       lines.push(`${group} flags:`, '');
     }
-    const fallback = one.fallback === '' ? "''" : `'${one.fallback}'`;
-    const missing = one.missing === undefined ? '' : ` [${one.missing}]`;
-    const idle = one.idle === undefined ? '' : ` [no effect: ${one.idle}]`;
-    const names = [one.name, one.formerly].filter((name) => name !== undefined);
-    const words = names.map((name) => `--${name}`).join(', ');
-    lines.push(`    ${words} ${fallback}`, `        ${one.help}${missing}${idle}.`);
+    const defaultText = flag.fallback === '' ? "''" : `'${flag.fallback}'`;
+    const unsupportedNote = flag.missing === undefined ? '' : ` [${flag.missing}]`;
+    const noEffectNote = flag.idle === undefined ? '' : ` [no effect: ${flag.idle}]`;
+    const names = [flag.name, flag.formerly].filter((name) => name !== undefined);
+    const spellings = names.map((name) => `--${name}`).join(', ');
+    lines.push(
+      `    ${spellings} ${defaultText}`,
+      `        ${flag.help}${unsupportedNote}${noEffectNote}.`,
+    );
   }
   return `${lines.join('\n')}\n`;
 }

@@ -25,23 +25,27 @@ export function readFlags<Config>(
   },
   convert: (collected: Collected) => Config,
 ): FlagsResult<Readonly<Config>> {
-  const { program, words, environment, file } = input;
+  const { program, words: args, environment, file } = input;
   try {
-    const collected = collect(program, words, environment, file);
+    const collected = collect(program, args, environment, file);
     if (parseGoBoolean(collected.values.get('version') ?? '') === true)
-      return exit(0, versionText(program));
-    const notices = [...collected.notices, ...findIdle(program, collected.values)];
+      return exitResult(0, versionText(program));
+    const notices = [...collected.notices, ...checkUnsupportedFlags(program, collected.values)];
     return { kind: 'config', config: Object.freeze(convert({ ...collected, notices })) };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    if (error.code === 0) return exit(0, error.message);
+    if (error.code === 0) return exitResult(0, error.message);
     // etcd2 keeps the wording of etcd 2.3, which was called etcd.
     const command = program.name === 'etcd2' ? 'etcd' : program.name;
-    return exit(error.code, '', error.message.replace("'etcd --help'", `'${command} --help'`));
+    return exitResult(
+      error.code,
+      '',
+      error.message.replace("'etcd --help'", `'${command} --help'`),
+    );
   }
 }
 
-function exit(code: number, stdout: string, stderr = ''): Exit {
+function exitResult(code: number, stdout: string, stderr = ''): Exit {
   return { kind: 'exit', code, stdout, stderr: stderr === '' ? '' : `${stderr}\n` };
 }
 
@@ -54,15 +58,23 @@ function versionText({ version: serverVersion }: Program): string {
 }
 
 /** Returns warnings about flags that have no effect. Throws `Refused` for unsupported flags. */
-function findIdle({ flags }: Program, values: ReadonlyMap<string, string>): readonly string[] {
-  return flags.flatMap(({ name, missing, idle, fallback, kind }) => {
-    if (missing === undefined && idle === undefined) return [];
-    const value = values.get(name) ?? fallback;
-    const isDefault =
-      kind === 'boolean' ? parseGoBoolean(value) === parseGoBoolean(fallback) : value === fallback;
-    if (isDefault) return [];
-    if (missing === undefined) return [`-${name}=${value} has no effect: ${idle ?? ''}`];
-    const hint = `Remove -${name}, and unset ${variableOf(name)}`;
-    throw new Refused(1, `-${name}=${value} is not supported: ${missing}. ${hint}`);
-  });
+function checkUnsupportedFlags(
+  { flags }: Program,
+  values: ReadonlyMap<string, string>,
+): readonly string[] {
+  return flags.flatMap(
+    ({ name, missing: unsupportedReason, idle: noEffectReason, fallback, kind }) => {
+      if (unsupportedReason === undefined && noEffectReason === undefined) return [];
+      const value = values.get(name) ?? fallback;
+      const isDefault =
+        kind === 'boolean'
+          ? parseGoBoolean(value) === parseGoBoolean(fallback)
+          : value === fallback;
+      if (isDefault) return [];
+      if (unsupportedReason === undefined)
+        return [`-${name}=${value} has no effect: ${noEffectReason ?? ''}`];
+      const hint = `Remove -${name}, and unset ${variableOf(name)}`;
+      throw new Refused(1, `-${name}=${value} is not supported: ${unsupportedReason}. ${hint}`);
+    },
+  );
 }

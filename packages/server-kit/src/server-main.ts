@@ -18,11 +18,11 @@ import type { FlagsResult } from './read-flags.js';
 import type { LogConfig } from './settings.js';
 
 /** Returns the configuration. For help, the version or invalid flags, prints the text and exits instead. */
-export function configOrExit<Config>(read: FlagsResult<Config>): Config {
-  if (read.kind !== 'exit') return read.config;
-  process.stdout.write(read.stdout);
-  process.stderr.write(read.stderr);
-  process.exit(read.code);
+export function configOrExit<Config>(result: FlagsResult<Config>): Config {
+  if (result.kind !== 'exit') return result.config;
+  process.stdout.write(result.stdout);
+  process.stderr.write(result.stderr);
+  process.exit(result.code);
 }
 
 /** Opens the logs and installs handlers for SIGTERM and SIGINT. */
@@ -36,7 +36,7 @@ export function beginProcess(
   };
 } {
   const levels = new LogLevels(config.logLevel, config.logPackageLevels);
-  const loggerFor = loggersOf(config, levels);
+  const loggerFor = createLoggerFactory(config, levels);
   const logger = loggerFor('etcdmain');
   for (const notice of config.notices) logger.info(notice);
   for (const warning of config.warnings) logger.warn(warning);
@@ -91,20 +91,20 @@ export class ServerProcess {
 
   fail(error: unknown): void {
     this.#logger.error(errorMessage(error));
-    this.#end(1);
+    this.#exit(1);
   }
 
   /** Keeps serving for `delayMs`, then calls `explain`, stops and exits with `code`. */
-  exitLater(how: {
+  exitLater(options: {
     readonly delayMs: number;
     readonly code: number;
     readonly explain: () => void;
   }): void {
     if (this.signal.aborted) return;
     this.#stopping.abort(new Error('the server is shutting down'));
-    systemClock.setTimer(how.delayMs, () => {
-      how.explain();
-      void this.#stop().then(() => this.#end(how.code));
+    systemClock.setTimer(options.delayMs, () => {
+      options.explain();
+      void this.#stop().then(() => this.#exit(options.code));
     });
   }
 
@@ -113,23 +113,23 @@ export class ServerProcess {
     this.#stopping.abort(new Error('the server is shutting down'));
     const name = signal === 'SIGINT' ? 'interrupt' : 'terminated';
     this.#logger.info(`received ${name} signal, shutting down...`);
-    const die = (): void => {
-      if (process.pid === 1) this.#end(0);
+    const reraiseSignal = (): void => {
+      if (process.pid === 1) this.#exit(0);
       // After the graceful stop, re-raise the signal so that supervisors see it as the cause of exit.
       process.removeAllListeners(signal);
       process.kill(process.pid, signal);
     };
-    void this.#stop().then(die, die);
+    void this.#stop().then(reraiseSignal, reraiseSignal);
   }
 
-  #end(code: number): void {
+  #exit(code: number): void {
     this.#owner.close();
     process.exit(code);
   }
 }
 
-function loggersOf(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => Logger {
-  const writeLine = writerTo(config.logOutputs);
+function createLoggerFactory(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => Logger {
+  const writeLine = createLogWriter(config.logOutputs);
   const write =
     config.logFormat === 'json' ? writeLine : (line: string) => writeLine(consoleLine(line));
   return (pkg) =>
@@ -142,7 +142,7 @@ function loggersOf(config: LogConfig, levels: LogLevels): (pkg: LogPackage) => L
 }
 
 /** Returns a function that writes a line to all outputs. Exits the process if a log file cannot be opened. */
-function writerTo(outputs: readonly string[]): (line: string) => void {
+function createLogWriter(outputs: readonly string[]): (line: string) => void {
   const writers = outputs.map((output) => {
     if (output === 'stderr') return (line: string) => void process.stderr.write(line);
     if (output === 'stdout') return (line: string) => void process.stdout.write(line);
@@ -150,7 +150,7 @@ function writerTo(outputs: readonly string[]): (line: string) => void {
     return (line: string) => void writeSync(file, line);
   });
   return (line) => {
-    for (const one of writers) one(line);
+    for (const write of writers) write(line);
   };
 }
 

@@ -35,21 +35,21 @@ export function settingsIn({ values, given }: Collected) {
 }
 
 export function readDataDir({ text, optional }: Settings, warnings: string[]): string {
-  const byName = `${text('name')}.etcd`;
+  const defaultDir = `${text('name')}.etcd`;
   const dataDir = optional('data-dir');
   if (dataDir === undefined) {
-    warnings.push(`no data-dir provided, using default data-dir ./${byName}`);
+    warnings.push(`no data-dir provided, using default data-dir ./${defaultDir}`);
   }
-  return dataDir ?? byName;
+  return dataDir ?? defaultDir;
 }
 
 export function readLogging({ text, isOn }: Settings, warnings: string[]) {
   const { levels, warning } = parsePackageLevels(text('log-package-levels'));
   if (warning !== undefined) warnings.push(warning);
   return {
-    logLevel: isOn('debug') ? 'debug' : levelOf(text('log-level')),
+    logLevel: isOn('debug') ? 'debug' : parseLogLevel(text('log-level')),
     /** File paths, `stdout` or `stderr`. */
-    logOutputs: outputsOf(text('log-output') || text('log-outputs')),
+    logOutputs: parseLogOutputs(text('log-output') || text('log-outputs')),
     logPackageLevels: levels,
     logFormat: text('log-format') === 'console' ? 'console' : 'json',
   } as const;
@@ -64,7 +64,7 @@ export function readListening(
   const peerTls = readTls('peer', text);
   const listenClientUrls = urls('listen-client-urls');
   const listenClientHttpUrls = urls('listen-client-http-urls');
-  const forClients = [...listenClientUrls, ...listenClientHttpUrls];
+  const clientUrls = [...listenClientUrls, ...listenClientHttpUrls];
   const listenPeerUrls = urls('listen-peer-urls');
   const autoTls = {
     client: isOn('auto-tls'),
@@ -72,7 +72,7 @@ export function readListening(
     days: 365 * number('self-signed-cert-validity'),
   };
   warnings.push(
-    ...checkListenUrls('client', forClients, clientTls, autoTls.client),
+    ...checkListenUrls('client', clientUrls, clientTls, autoTls.client),
     ...warnOfPublicCas('client', clientTls),
     ...warnOfPublicCas('peer', peerTls),
   );
@@ -82,8 +82,8 @@ export function readListening(
   const listenMetricsUrls = urls('listen-metrics-urls');
   checkMetricsUrls(listenMetricsUrls, clientTls, autoTls.client);
   if (program.name === 'etcd') {
-    checkBindUrls([...listenPeerUrls, ...forClients, ...listenMetricsUrls]);
-    if (forClients.some((url) => url.startsWith('https:'))) checkSuites(text('cipher-suites'));
+    checkBindUrls([...listenPeerUrls, ...clientUrls, ...listenMetricsUrls]);
+    if (clientUrls.some((url) => url.startsWith('https:'))) checkSuites(text('cipher-suites'));
   }
   return {
     listenPeerUrls,
@@ -102,24 +102,24 @@ export function readListening(
 
 /** Rejects host names, because what they resolve to can change. */
 function checkBindUrls(urls: readonly PlainUrl[]): void {
-  const wrong = urls.find((url) => !isBindable(url));
-  if (wrong === undefined) return;
-  throw verifying(`expected IP in URL for binding (${wrong}). Use an IP address or localhost`);
+  const invalidUrl = urls.find((url) => !isBindable(url));
+  if (invalidUrl === undefined) return;
+  throw verifying(`expected IP in URL for binding (${invalidUrl}). Use an IP address or localhost`);
 }
 
 /** Maps zap's level names to ours. The default is info. */
-function levelOf(word: string): LogLevel {
-  if (word === 'debug' || word === 'warn') return word;
-  return word === '' || word === 'info' ? 'info' : 'error';
+function parseLogLevel(name: string): LogLevel {
+  if (name === 'debug' || name === 'warn') return name;
+  return name === '' || name === 'info' ? 'info' : 'error';
 }
 
-function outputsOf(text: string): readonly string[] {
-  const usual = ['', 'default', 'systemd/journal'];
-  const words = text.split(',');
-  if (words.length > 1 && words.includes('default')) {
+function parseLogOutputs(text: string): readonly string[] {
+  const stderrAliases = ['', 'default', 'systemd/journal'];
+  const names = text.split(',');
+  if (names.length > 1 && names.includes('default')) {
     throw verifying('multi logoutput for "default" is not supported yet. Use stderr instead');
   }
-  const outputs = words.map((one) => (usual.includes(one) ? 'stderr' : one));
+  const outputs = names.map((name) => (stderrAliases.includes(name) ? 'stderr' : name));
   return [...new Set(outputs)];
 }
 
@@ -127,8 +127,8 @@ export function readInitialCluster(text: string): ReadonlyMap<string, readonly P
   try {
     return parseInitialCluster(text);
   } catch (error) {
-    const why = error instanceof Error ? error.message : '';
-    throw new Refused(1, `error setting up initial cluster: ${why}`);
+    const reason = error instanceof Error ? error.message : '';
+    throw new Refused(1, `error setting up initial cluster: ${reason}`);
   }
 }
 
@@ -138,8 +138,8 @@ export function checkBootstrapFlags(
   config: { readonly discovery: string | undefined; readonly discoverySrv: string | undefined },
 ): void {
   const { discovery } = config;
-  const ways = [given.has('initial-cluster'), discovery, config.discoverySrv];
-  if (ways.filter((way) => way !== undefined && way !== false).length > 1) {
+  const methods = [given.has('initial-cluster'), discovery, config.discoverySrv];
+  if (methods.filter((method) => method !== undefined && method !== false).length > 1) {
     throw verifying(
       'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ' +
         '"discovery" or "discovery-srv"',

@@ -39,28 +39,28 @@ const services = [
  * member's host names does not resolve.
  */
 export async function srvCluster(options: SrvOptions): Promise<Map<string, PlainUrl[]>> {
-  const { domain, suffix, name, peerUrls, names, logger } = options;
-  const own = new Map<string, PlainUrl>();
-  for (const url of peerUrls) own.set(await ownAddress(url, names), url);
+  const { domain, suffix, name, peerUrls, names: dns, logger } = options;
+  const localPeerUrls = new Map<string, PlainUrl>();
+  for (const url of peerUrls) localPeerUrls.set(await resolveLocalAddress(url, dns), url);
   const cluster = new Map<string, PlainUrl[]>();
   const failures: string[] = [];
-  let unnamed = 0;
-  for (const [usual, scheme] of services) {
-    const service = suffix === undefined ? usual : `${usual}-${suffix}`;
-    const records = await names.srv(`_${service}._tcp.${domain}`).catch((error: unknown) => {
+  let unnamedCount = 0;
+  for (const [baseService, scheme] of services) {
+    const service = suffix === undefined ? baseService : `${baseService}-${suffix}`;
+    const records = await dns.srv(`_${service}._tcp.${domain}`).catch((error: unknown) => {
       failures.push(`error querying DNS SRV records for _${service} ${errorMessage(error)}`);
       return [];
     });
     for (const { name: target, port } of records) {
       const host = target.replace(/\.$/, '');
-      const address = await names.address(host).catch(() => undefined);
+      const address = await dns.address(host).catch(() => undefined);
       if (address === undefined) {
         logger.warn(`couldn't resolve host ${host}:${port} during SRV discovery`);
         continue;
       }
       const url = `${scheme}://${bracketed(host)}:${port}`;
-      const advertised = own.get(`${bracketed(address)}:${port}`);
-      const member = advertised === undefined ? String(unnamed++) : name;
+      const advertised = localPeerUrls.get(`${bracketed(address)}:${port}`);
+      const member = advertised === undefined ? String(unnamedCount++) : name;
       cluster.set(member, [...(cluster.get(member) ?? []), url].sort());
       logger.info(`got bootstrap from DNS for ${service} at ${url}`);
       if (advertised !== undefined && !advertised.startsWith(`${scheme}:`)) {
@@ -90,25 +90,25 @@ export async function srvCluster(options: SrvOptions): Promise<Map<string, Plain
 export async function sameAddresses(
   a: readonly PlainUrl[],
   b: readonly PlainUrl[],
-  names: Pick<Names, 'address'>,
+  dns: Pick<Names, 'address'>,
 ): Promise<boolean> {
   const resolve = async (urls: readonly PlainUrl[]): Promise<string> => {
-    const found = urls.map(async (url) => {
-      const { scheme, host, port } = split(url);
+    const resolved = urls.map(async (url) => {
+      const { scheme, host, port } = splitUrl(url);
       // As in etcd, localhost equals only itself, because on another machine it means a different host.
       if (host === 'localhost') return url;
-      const address = await names.address(host).catch(() => host);
+      const address = await dns.address(host).catch(() => host);
       return `${scheme}://${bracketed(address)}:${port}`;
     });
-    return (await Promise.all(found)).sort().join();
+    return (await Promise.all(resolved)).sort().join();
   };
   return (await resolve(a)) === (await resolve(b));
 }
 
-async function ownAddress(url: PlainUrl, names: Names): Promise<string> {
-  const { host, port } = split(url);
+async function resolveLocalAddress(url: PlainUrl, dns: Names): Promise<string> {
+  const { host, port } = splitUrl(url);
   try {
-    return `${bracketed(await names.address(host))}:${port}`;
+    return `${bracketed(await dns.address(host))}:${port}`;
   } catch (error) {
     throw new BootstrapError(
       'E_DISCOVERY',
@@ -120,14 +120,14 @@ async function ownAddress(url: PlainUrl, names: Names): Promise<string> {
   }
 }
 
-function split(url: PlainUrl): { scheme: string; host: string; port: string } {
+function splitUrl(url: PlainUrl): { scheme: string; host: string; port: string } {
   const [, scheme = '', authority = ''] = /^(https?):\/\/(.*)$/.exec(url) ?? [];
   const colon = authority.lastIndexOf(':');
   const host = unbracketed(authority.slice(0, colon));
   return { scheme, host, port: authority.slice(colon + 1) };
 }
 
-const answerTimeoutMs = 5_000;
+const queryTimeoutMs = 5_000;
 const tries = 2;
 
 /**
@@ -136,7 +136,7 @@ const tries = 2;
  * of query go to them instead.
  */
 export function systemNames(servers?: readonly string[]): Names {
-  const resolver = new Resolver({ timeout: answerTimeoutMs, tries });
+  const resolver = new Resolver({ timeout: queryTimeoutMs, tries });
   if (servers !== undefined) resolver.setServers(servers);
   return {
     srv: (name) => resolver.resolveSrv(name),

@@ -19,58 +19,62 @@ export function readTls(side: TlsSide, text: (flag: string) => string): TlsFileN
   const certFile = optional('cert-file');
   const keyFile = optional('key-file');
   if ((certFile === undefined) !== (keyFile === undefined)) {
-    const given = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
+    const fileNames = `key: ${keyFile ?? ''}, cert: ${certFile ?? ''}`;
     throw new Refused(
       1,
-      `KeyFile and CertFile must both be present[${given}]. Set both -${prefix}cert-file ` +
+      `KeyFile and CertFile must both be present[${fileNames}]. Set both -${prefix}cert-file ` +
         `and -${prefix}key-file, or neither`,
     );
   }
-  const oldCa = optional('ca-file');
-  const caFiles = [oldCa, optional('trusted-ca-file')].filter((file) => file !== undefined);
-  const demanded = parseGoBoolean(text(`${prefix}client-cert-auth`)) === true;
-  const clientCertAuth = demanded || oldCa !== undefined;
+  const legacyCaFile = optional('ca-file');
+  const caFiles = [legacyCaFile, optional('trusted-ca-file')].filter((file) => file !== undefined);
+  const isCertRequired = parseGoBoolean(text(`${prefix}client-cert-auth`)) === true;
+  const clientCertAuth = isCertRequired || legacyCaFile !== undefined;
   return { certFile, keyFile, caFiles, clientCertAuth, protocol: readProtocol(text) };
 }
 
 /** As in Go, the TLS 1.3 cipher suites are enabled without being listed. */
-const newestSuites = [
+const tls13Suites = [
   'TLS_AES_256_GCM_SHA384',
   'TLS_CHACHA20_POLY1305_SHA256',
   'TLS_AES_128_GCM_SHA256',
 ];
-const olderSuite =
+const tls12SuitePattern =
   /^TLS_(?:RSA|(ECDHE_(?:RSA|ECDSA)))_WITH_(?:AES_(128|256)_(?:(GCM)|CBC)_(SHA\d*)|(CHACHA20_POLY1305)(?:_SHA256)?)$/;
 
 /** Reads the version and cipher flags, which apply to both sides. Returns undefined if none is set. */
 function readProtocol(text: (flag: string) => string): TlsProtocol | undefined {
-  const [suites, least, most] = ['cipher-suites', 'tls-min-version', 'tls-max-version'].map(text);
-  const version = (word: string | undefined): 'TLSv1.2' | 'TLSv1.3' =>
-    word === 'TLS1.3' ? 'TLSv1.3' : 'TLSv1.2';
+  const [suites, minVersion, maxVersion] = [
+    'cipher-suites',
+    'tls-min-version',
+    'tls-max-version',
+  ].map(text);
+  const toNodeVersion = (flagValue: string | undefined): 'TLSv1.2' | 'TLSv1.3' =>
+    flagValue === 'TLS1.3' ? 'TLSv1.3' : 'TLSv1.2';
   const names = (suites ?? '').split(',').filter((name) => name !== '');
-  if (names.length === 0 && !least && !most) return undefined;
-  if (least === 'TLS1.3' && names.length > 0) {
+  if (names.length === 0 && !minVersion && !maxVersion) return undefined;
+  if (minVersion === 'TLS1.3' && names.length > 0) {
     throw new Refused(1, 'cipher suites cannot be configured when only TLS1.3 is enabled');
   }
-  if (least === 'TLS1.3' && most === 'TLS1.2') {
-    throw new Refused(1, `min version (${least}) is greater than max version (${most})`);
+  if (minVersion === 'TLS1.3' && maxVersion === 'TLS1.2') {
+    throw new Refused(1, `min version (${minVersion}) is greater than max version (${maxVersion})`);
   }
-  const older = names.filter((name) => !newestSuites.includes(name)).map(openSslName);
+  const tls12Ciphers = names.filter((name) => !tls13Suites.includes(name)).map(toOpenSslName);
   return {
-    minVersion: version(least),
-    ...(most ? { maxVersion: version(most) } : {}),
-    ...(names.length === 0 ? {} : { ciphers: [...newestSuites, ...older].join(':') }),
+    minVersion: toNodeVersion(minVersion),
+    ...(maxVersion ? { maxVersion: toNodeVersion(maxVersion) } : {}),
+    ...(names.length === 0 ? {} : { ciphers: [...tls13Suites, ...tls12Ciphers].join(':') }),
   };
 }
 
 /** Converts TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 to ECDHE-RSA-AES128-GCM-SHA256. */
-function openSslName(name: string): string {
-  const [found, exchange, bits, mode, hash, other] = olderSuite.exec(name) ?? [];
-  if (found === undefined) {
+function toOpenSslName(name: string): string {
+  const [match, keyExchange, bits, mode, hash, chacha] = tls12SuitePattern.exec(name) ?? [];
+  if (match === undefined) {
     throw new Refused(1, `unexpected TLS cipher suite "${name}". Remove it from -cipher-suites`);
   }
-  const cipher = bits === undefined ? [other] : [`AES${bits}`, mode, hash];
-  const parts = [exchange, ...cipher].filter((part) => part !== undefined);
+  const cipher = bits === undefined ? [chacha] : [`AES${bits}`, mode, hash];
+  const parts = [keyExchange, ...cipher].filter((part) => part !== undefined);
   return parts.join('-').replaceAll('_', '-');
 }
 
@@ -79,12 +83,12 @@ function openSslName(name: string): string {
  * default list does.
  */
 export function checkSuites(text: string): void {
-  const needed = ['RSA', 'ECDSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_128_GCM_SHA256`);
+  const required = ['RSA', 'ECDSA'].map((key) => `TLS_ECDHE_${key}_WITH_AES_128_GCM_SHA256`);
   const names = text.split(',').filter((name) => name !== '');
-  if (names.length === 0 || names.some((name) => needed.includes(name))) return;
+  if (names.length === 0 || names.some((name) => required.includes(name))) return;
   throw new Refused(
     1,
-    `-cipher-suites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher: add ${needed.join(' or ')}`,
+    `-cipher-suites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher: add ${required.join(' or ')}`,
   );
 }
 
@@ -92,13 +96,13 @@ export function checkSuites(text: string): void {
 export function checkMetricsUrls(
   urls: readonly string[],
   { certFile }: TlsFileNames,
-  makesOwn: boolean,
+  isAutoTls: boolean,
 ): void {
-  const secure = urls.find((url) => url.startsWith('https:'));
-  if (secure === undefined || certFile !== undefined || makesOwn) return;
+  const httpsUrl = urls.find((url) => url.startsWith('https:'));
+  if (httpsUrl === undefined || certFile !== undefined || isAutoTls) return;
   throw new Refused(
     1,
-    `client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url ${secure}`,
+    `client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url ${httpsUrl}`,
   );
 }
 
@@ -117,20 +121,20 @@ export function checkListenUrls(
   side: TlsSide,
   urls: readonly string[],
   files: TlsFileNames,
-  makesOwn: boolean,
+  isAutoTls: boolean,
 ): string[] {
   const prefix = side === 'peer' ? 'peer-' : '';
   const warnings: string[] = [];
   for (const url of urls) {
-    const secure = url.startsWith('https:');
-    if (secure && files.certFile === undefined && !makesOwn) {
+    const isHttps = url.startsWith('https:');
+    if (isHttps && files.certFile === undefined && !isAutoTls) {
       throw new Refused(
         1,
         `cannot listen on TLS for ${url}: KeyFile and CertFile are not presented. Set ` +
           `-${prefix}cert-file and -${prefix}key-file, or use an http URL`,
       );
     }
-    if (secure) continue;
+    if (isHttps) continue;
     if (files.certFile !== undefined) {
       warnings.push(
         `The scheme of ${side} url ${url} is http while ${side} key/cert files are presented. ` +

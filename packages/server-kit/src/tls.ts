@@ -12,7 +12,7 @@ export type TlsOptions = Pick<ServerContext, 'clock' | 'logger' | 'trusted'> & {
   readonly config: ListenConfig & { readonly dataDir: string };
 };
 
-const none: TlsFileNames = {
+const noFiles: TlsFileNames = {
   certFile: undefined,
   keyFile: undefined,
   caFiles: [],
@@ -23,29 +23,42 @@ const none: TlsFileNames = {
 export function openClientTls(options: TlsOptions): TlsFiles {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = options.config;
   const urls = [...listenClientUrls, ...listenClientHttpUrls];
-  const isWanted = [...urls, ...listenMetricsUrls].some(isSecure);
-  return open(options, 'client', isWanted ? filesOf('client', urls, options) : none);
+  const needsTls = [...urls, ...listenMetricsUrls].some(isHttps);
+  return openTlsFiles(
+    options,
+    'client',
+    needsTls ? resolveTlsFiles('client', urls, options) : noFiles,
+  );
 }
 
 /** Opens the files for listening to peers and dialing them. Throws `TlsFilesError`. */
 export function openPeerTls(options: TlsOptions): TlsFiles {
-  return open(options, 'peer', filesOf('peer', options.config.listenPeerUrls, options));
+  return openTlsFiles(
+    options,
+    'peer',
+    resolveTlsFiles('peer', options.config.listenPeerUrls, options),
+  );
 }
 
 /** Returns the configured files, or generated ones if there are none and auto TLS is on. */
-function filesOf(
+function resolveTlsFiles(
   side: 'client' | 'peer',
   urls: readonly string[],
   { config, clock }: TlsOptions,
 ): TlsFileNames {
-  const given = side === 'peer' ? config.peerTls : config.clientTls;
-  if (!config.autoTls[side] || given.certFile !== undefined) return given;
-  const folder = join(config.dataDir, 'fixtures', side);
-  const made = ownCertificate({ folder, urls, days: config.autoTls.days, now: clock.wallTime() });
-  return { ...given, ...made };
+  const configured = side === 'peer' ? config.peerTls : config.clientTls;
+  if (!config.autoTls[side] || configured.certFile !== undefined) return configured;
+  const dir = join(config.dataDir, 'fixtures', side);
+  const generated = ownCertificate({
+    folder: dir,
+    urls,
+    days: config.autoTls.days,
+    now: clock.wallTime(),
+  });
+  return { ...configured, ...generated };
 }
 
-function open(options: TlsOptions, side: 'client' | 'peer', names: TlsFileNames): TlsFiles {
+function openTlsFiles(options: TlsOptions, side: 'client' | 'peer', names: TlsFileNames): TlsFiles {
   const { clock, logger, trusted } = options;
   if (names.certFile !== undefined) {
     logger.info(`${side}TLS`, {
@@ -58,7 +71,7 @@ function open(options: TlsOptions, side: 'client' | 'peer', names: TlsFileNames)
   return new TlsFiles({ names, roots: trusted, clock, logger });
 }
 
-function isSecure(url: string): boolean {
+function isHttps(url: string): boolean {
   return url.startsWith('https:');
 }
 
@@ -75,19 +88,19 @@ export function ownCertificate(options: {
   /** Epoch milliseconds. */
   readonly now: number;
 }): Pick<TlsFileNames, 'certFile' | 'keyFile'> {
-  const { folder, urls, days, now } = options;
-  const [certFile, keyFile] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
-  if (!isGood(certFile, now)) {
+  const { folder: dir, urls, days, now } = options;
+  const [certFile, keyFile] = [join(dir, 'cert.pem'), join(dir, 'key.pem')];
+  if (!isUnexpiredCertificate(certFile, now)) {
     const hosts = [...new Set(urls.map((url) => unbracketed(new URL(url).hostname)))];
     const { server } = issueCertificates({ authorityName: 'etcd', hosts, now, days });
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
     writeFileSync(keyFile, server.key, { mode: 0o600 });
     writeFileSync(certFile, server.cert);
   }
   return { certFile, keyFile };
 }
 
-function isGood(file: string, now: number): boolean {
+function isUnexpiredCertificate(file: string, now: number): boolean {
   try {
     return Date.parse(new X509Certificate(readFileSync(file)).validTo) > now;
   } catch {

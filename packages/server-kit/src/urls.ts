@@ -20,8 +20,8 @@ export function parseUrls(text: string): PlainUrl[] {
 /** Parses one URL. Throws `UrlError` with etcd's message. */
 export function parseUrl(text: string): PlainUrl {
   const match = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)([^?#]*)/i.exec(text);
-  const [, anyCase = '', authority = '', path = ''] = match ?? [];
-  const scheme = anyCase.toLowerCase();
+  const [, rawScheme = '', authority = '', path = ''] = match ?? [];
+  const scheme = rawScheme.toLowerCase();
   if (match === null || (scheme !== 'http' && scheme !== 'https')) {
     throw new UrlError('E_URL', `URL scheme must be http or https: ${text}`);
   }
@@ -71,7 +71,7 @@ export function urlOf({ host, port, secure }: ListenAddress): PlainUrl {
 /** Parses `name=url,name=url2,other=url3` into a map from names to sorted URLs. */
 export function parseInitialCluster(text: string): Map<string, PlainUrl[]> {
   const members = new Map<string, PlainUrl[]>();
-  for (const part of text.split(',').map((one) => one.trim())) {
+  for (const part of text.split(',').map((entry) => entry.trim())) {
     if (part === '') continue;
     const equals = part.indexOf('=');
     const name = equals < 0 ? '' : part.slice(0, equals);

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import { readBody } from '../src/body.js';
 
-function bodyOf(chunks: readonly Buffer[], isEnded: boolean): Promise<Buffer | undefined> {
+function readChunks(chunks: readonly Buffer[], isEnded: boolean): Promise<Buffer | undefined> {
   const request = Object.assign(new PassThrough(), { complete: isEnded });
   const body = readBody(request as unknown as IncomingMessage, 4);
   for (const chunk of chunks) request.write(chunk);
@@ -15,8 +15,8 @@ function bodyOf(chunks: readonly Buffer[], isEnded: boolean): Promise<Buffer | u
 it('returns a body up to the limit, and undefined for a larger one', async () => {
   const [ab, cd, e] = [Buffer.from('ab'), Buffer.from('cd'), Buffer.from('e')];
 
-  expect(await bodyOf([ab, cd], true)).toEqual(Buffer.from('abcd'));
-  expect(await bodyOf([ab, cd, e], true)).toBeUndefined();
+  expect(await readChunks([ab, cd], true)).toEqual(Buffer.from('abcd'));
+  expect(await readChunks([ab, cd, e], true)).toBeUndefined();
 });
 
 it('gives up on an endless body and stops reading it', async () => {

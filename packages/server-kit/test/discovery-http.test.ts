@@ -13,15 +13,15 @@ import { makeAuthority, opensslFound } from '@corral/kit/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { discoveryExchange } from '../src/discovery-http.js';
 
-function temporaryDirectory(): string {
+function makeTestDir(): string {
   const path = makeTemporary();
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
 
-const get = (url: string) => ({ method: 'GET', url, timeoutMs: 20_000 }) as const;
-const plain = { dialMap: (host: string): string => host, trusted: () => [] };
-const hello: RequestListener = (_request, response) => void response.end('hello');
+const getRequest = (url: string) => ({ method: 'GET', url, timeoutMs: 20_000 }) as const;
+const baseOptions = { dialMap: (host: string): string => host, trusted: () => [] };
+const helloHandler: RequestListener = (_request, response) => void response.end('hello');
 
 async function listen(server: Server, host = '127.0.0.1') {
   server.listen(0, host);
@@ -41,86 +41,88 @@ async function listen(server: Server, host = '127.0.0.1') {
  * Creates a proxy that requires a password and records its requests. It tunnels every CONNECT to
  * `port`, whatever the target.
  */
-function proxyTo(port: () => number, asked: string[]): Server {
-  const knows = (header: string | undefined): boolean =>
+function createFakeProxy(port: () => number, requests: string[]): Server {
+  const isAuthorized = (header: string | undefined): boolean =>
     header === `Basic ${Buffer.from('me:p@ss').toString('base64')}`;
   const server = createServer((request, response) => {
-    asked.push(`${request.method ?? ''} ${request.url ?? ''}`);
-    response.writeHead(knows(request.headers['proxy-authorization']) ? 200 : 407).end('by proxy');
+    requests.push(`${request.method ?? ''} ${request.url ?? ''}`);
+    response
+      .writeHead(isAuthorized(request.headers['proxy-authorization']) ? 200 : 407)
+      .end('by proxy');
   });
   server.on('connect', (request, socket) => {
-    asked.push(`CONNECT ${request.url ?? ''}`);
-    if (!knows(request.headers['proxy-authorization'])) {
+    requests.push(`CONNECT ${request.url ?? ''}`);
+    if (!isAuthorized(request.headers['proxy-authorization'])) {
       socket.end('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n');
       return;
     }
-    const onward = connect(port(), '127.0.0.1');
+    const upstream = connect(port(), '127.0.0.1');
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
-    socket.pipe(onward).pipe(socket);
-    onward.on('close', () => socket.destroy());
-    socket.on('error', () => onward.destroy());
+    socket.pipe(upstream).pipe(socket);
+    upstream.on('close', () => socket.destroy());
+    socket.on('error', () => upstream.destroy());
   });
   return server;
 }
 
 describe.runIf(opensslFound)('discovery over https', () => {
   it('connects to an IPv6 address that the certificate covers', async () => {
-    const ca = makeAuthority(temporaryDirectory());
+    const ca = makeAuthority(makeTestDir());
     const pair = ca.issue('v6', { san: 'IP:::1' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
-    await using server = await listen(createTlsServer(tls, hello), '::1');
+    await using server = await listen(createTlsServer(tls, helloHandler), '::1');
     const trusted = () => [readFileSync(ca.cert, 'utf8')];
 
-    const answer = await discoveryExchange(
-      { ...plain, trusted, proxy: undefined },
-      get(`https://[::1]:${server.port}/T`),
+    const response = await discoveryExchange(
+      { ...baseOptions, trusted, proxy: undefined },
+      getRequest(`https://[::1]:${server.port}/T`),
     );
 
-    expect(answer).toMatchObject({ status: 200, body: 'hello' });
+    expect(response).toMatchObject({ status: 200, body: 'hello' });
   });
 
   it('tunnels through a proxy that requires a user and password', async () => {
-    const ca = makeAuthority(temporaryDirectory());
+    const ca = makeAuthority(makeTestDir());
     const pair = ca.issue('node', { san: 'DNS:discovery.test' });
     const tls = { cert: readFileSync(pair.cert), key: readFileSync(pair.key) };
-    await using server = await listen(createTlsServer(tls, hello));
-    const asked: string[] = [];
-    await using proxy = await listen(proxyTo(() => server.port, asked));
+    await using server = await listen(createTlsServer(tls, helloHandler));
+    const requests: string[] = [];
+    await using proxy = await listen(createFakeProxy(() => server.port, requests));
     const trusted = () => [readFileSync(ca.cert, 'utf8')];
 
-    const answer = await discoveryExchange(
-      { ...plain, trusted, proxy: `http://me:p%40ss@127.0.0.1:${proxy.port}` },
-      get('https://discovery.test/T'),
+    const response = await discoveryExchange(
+      { ...baseOptions, trusted, proxy: `http://me:p%40ss@127.0.0.1:${proxy.port}` },
+      getRequest('https://discovery.test/T'),
     );
 
-    expect(answer).toMatchObject({ status: 200, body: 'hello' });
-    expect(asked).toEqual(['CONNECT discovery.test:443']);
+    expect(response).toMatchObject({ status: 200, body: 'hello' });
+    expect(requests).toEqual(['CONNECT discovery.test:443']);
   });
 });
 
 describe('discovery through a proxy', () => {
   it('sends credentials with http requests, also if the proxy setting has no scheme', async () => {
-    const asked: string[] = [];
-    await using proxy = await listen(proxyTo(() => 0, asked));
+    const requests: string[] = [];
+    await using proxy = await listen(createFakeProxy(() => 0, requests));
 
-    const answer = await discoveryExchange(
-      { ...plain, proxy: `me:p%40ss@127.0.0.1:${proxy.port}` },
-      get('http://discovery.test/T'),
+    const response = await discoveryExchange(
+      { ...baseOptions, proxy: `me:p%40ss@127.0.0.1:${proxy.port}` },
+      getRequest('http://discovery.test/T'),
     );
 
-    expect(answer).toMatchObject({ status: 200, body: 'by proxy' });
-    expect(asked).toEqual(['GET http://discovery.test/T']);
+    expect(response).toMatchObject({ status: 200, body: 'by proxy' });
+    expect(requests).toEqual(['GET http://discovery.test/T']);
   });
 
   it.each(['http', 'https'])(
     'explains that the proxy requires a password for an %s request',
     async (scheme) => {
-      await using proxy = await listen(proxyTo(() => 0, []));
-      const options = { ...plain, proxy: `127.0.0.1:${proxy.port}` };
+      await using proxy = await listen(createFakeProxy(() => 0, []));
+      const options = { ...baseOptions, proxy: `127.0.0.1:${proxy.port}` };
 
-      const asked = discoveryExchange(options, get(`${scheme}://discovery.test/T`));
+      const result = discoveryExchange(options, getRequest(`${scheme}://discovery.test/T`));
 
-      await expect(asked).rejects.toThrow(
+      await expect(result).rejects.toThrow(
         /^the proxy responded with status 407 to the request for discovery.test(:443)?\. Specify its user and/,
       );
     },
@@ -146,13 +148,13 @@ describe('discovery redirects', () => {
         else response.writeHead(307, { Location: location }).end();
       }),
     );
-    const ask = (path: string) =>
+    const getPath = (path: string) =>
       discoveryExchange(
-        { ...plain, proxy: undefined },
-        get(`http://127.0.0.1:${server.port}${path}`),
+        { ...baseOptions, proxy: undefined },
+        getRequest(`http://127.0.0.1:${server.port}${path}`),
       );
 
-    expect(await ask('/T')).toMatchObject({ body: 'followed' });
-    await expect(ask('/file')).rejects.toThrow('which is not followed');
+    expect(await getPath('/T')).toMatchObject({ body: 'followed' });
+    await expect(getPath('/file')).rejects.toThrow('which is not followed');
   });
 });

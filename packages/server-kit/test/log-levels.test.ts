@@ -13,10 +13,10 @@ describe('-log-package-levels', () => {
       { a: 'error', b: 'warn', c: 'info', d: 'info', e: 'debug', f: 'debug' },
     ],
     ['a=INFO,a=DEBUG', { a: 'debug' }],
-  ])('parses "%s" as %j', (text, wanted) => {
+  ])('parses "%s" as %j', (text, expected) => {
     const { levels, warning } = parsePackageLevels(text);
 
-    expect(Object.fromEntries(levels)).toEqual(wanted);
+    expect(Object.fromEntries(levels)).toEqual(expected);
     expect(warning).toBeUndefined();
   });
 
@@ -28,10 +28,10 @@ describe('-log-package-levels', () => {
     ['a=LOUD', "couldn't parse log level LOUD"],
     ['a=info', "couldn't parse log level info"],
     ['a=', "couldn't parse log level "],
-  ])('ignores "%s" with the warning: %s', (text, why) => {
+  ])('ignores "%s" with the warning: %s', (text, reason) => {
     expect(parsePackageLevels(text)).toEqual({
       levels: new Map(),
-      warning: `couldn't parse log level string: ${why}, continuing with default levels`,
+      warning: `couldn't parse log level string: ${reason}, continuing with default levels`,
     });
   });
 });

@@ -13,21 +13,21 @@ import { onTestFinished } from 'vitest';
 import { startDiscoveryService } from '../../src/server.js';
 import type { DiscoveryServiceOptions, RunningDiscoveryService } from '../../src/server.js';
 
-type OnEnd = (undo: () => void | Promise<void>) => void;
+type RegisterCleanup = (cleanup: () => void | Promise<void>) => void;
 
-export function tempDir(onEnd: OnEnd = onTestFinished): string {
+export function tempDir(onCleanup: RegisterCleanup = onTestFinished): string {
   const dir = mkdtempSync(join(tmpdir(), 'corral-discovery-'));
-  onEnd(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
+  onCleanup(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
   return dir;
 }
 
 export async function service(
   options: Partial<DiscoveryServiceOptions> = {},
-  onEnd: OnEnd = onTestFinished,
+  onCleanup: RegisterCleanup = onTestFinished,
 ): Promise<RunningDiscoveryService> {
   const running = await startDiscoveryService({
     listen: { host: '127.0.0.1', port: 0 },
-    dataDir: options.dataDir ?? join(tempDir(onEnd), 'data'),
+    dataDir: options.dataDir ?? join(tempDir(onCleanup), 'data'),
     tokens: [],
     strict: false,
     clock: systemClock,
@@ -39,7 +39,7 @@ export async function service(
     },
     ...options,
   });
-  onEnd(() => running.close());
+  onCleanup(() => running.close());
   return running;
 }
 
@@ -70,15 +70,15 @@ export function ask(
   path: string,
   options: { method?: string; headers?: Record<string, string>; body?: string } = {},
 ): Promise<Answer> {
-  const form = { 'Content-Type': 'application/x-www-form-urlencoded' };
-  const headers = { ...(options.body === undefined ? {} : form), ...options.headers };
+  const formHeaders = { 'Content-Type': 'application/x-www-form-urlencoded' };
+  const headers = { ...(options.body === undefined ? {} : formHeaders), ...options.headers };
   return askUrl(url, { ...options, path, headers });
 }
 
 /** Resolves as soon as the response head arrives. */
 export async function open(url: string, path: string): Promise<IncomingMessage> {
-  const asked = request(`${url}${path}`, { agent: false }).end();
-  const [response] = (await once(asked, 'response')) as [IncomingMessage];
+  const clientRequest = request(`${url}${path}`, { agent: false }).end();
+  const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
   return response;
 }
 

@@ -17,15 +17,17 @@ export class Client {
     onTestFinished(() => void this.socket.destroy());
   }
 
-  send(method: string, path = '/v2/keys/a', body = '', more = ''): void {
+  send(method: string, path = '/v2/keys/a', body = '', extraHeaders = ''): void {
     const length = method === 'GET' ? '' : `Content-Length: ${body.length}\r\n`;
-    const head = `${method} ${path} HTTP/1.1\r\nHost: x\r\n${length}${more}\r\n`;
+    const head = `${method} ${path} HTTP/1.1\r\nHost: x\r\n${length}${extraHeaders}\r\n`;
     this.socket.write(head + body, 'latin1');
   }
 
   /** Waits until the received text matches `pattern`, then returns that text and clears it. */
-  async heard(end: string | RegExp): Promise<string> {
-    await until(() => (typeof end === 'string' ? this.text.includes(end) : end.test(this.text)));
+  async heard(pattern: string | RegExp): Promise<string> {
+    await until(() =>
+      typeof pattern === 'string' ? this.text.includes(pattern) : pattern.test(this.text),
+    );
     const { text } = this;
     this.text = '';
     return text;

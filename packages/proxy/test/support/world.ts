@@ -14,42 +14,42 @@ import { onTestFinished } from 'vitest';
 import { startProxy } from '../../src/proxy.js';
 import type { ProxyOptions, RunningProxy } from '../../src/proxy.js';
 
-export type Seen = {
+export type RecordedRequest = {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly rawHeaders: readonly string[];
   readonly body: Buffer;
 };
-export type Fake = {
+export type FakeServer = {
   readonly url: string;
-  readonly seen: Seen[];
+  readonly seen: RecordedRequest[];
   /** The connections that are currently open. */
   readonly sockets: ReadonlySet<Socket>;
   accepted(): number;
   stop(): Promise<void>;
 };
-type Behaviour = (response: ServerResponse, seen: Seen) => void;
+type MemberBehavior = (response: ServerResponse, request: RecordedRequest) => void;
 
 /** Returns the raw response to a probe, or undefined to stay silent. */
-type Probed = () => string | undefined;
-const withoutProbe: Probed = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
+type ProbeResponder = () => string | undefined;
+const probeNotFound: ProbeResponder = () => 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
 /**
  * Starts a TCP server. Probes arrive on their own connections, which are neither passed to
  * `onConnection` nor counted.
  */
-async function watched(
-  act: (socket: Socket) => void,
-  seen: Seen[],
+async function startFakeServer(
+  onConnection: (socket: Socket) => void,
+  requests: RecordedRequest[],
   port = 0,
-  probed = withoutProbe,
-): Promise<Fake> {
-  const all = new Set<Socket>();
+  respondToProbe = probeNotFound,
+): Promise<FakeServer> {
+  const allSockets = new Set<Socket>();
   const sockets = new Set<Socket>();
   let accepted = 0;
   const server = createTcpServer({ noDelay: true }, (socket) => {
-    all.add(socket);
+    allSockets.add(socket);
     socket.on('error', () => undefined);
     socket.on('close', () => sockets.delete(socket));
     socket.once('readable', () => {
@@ -59,12 +59,12 @@ async function watched(
       // A probe that another proxy forwarded starts with a `via` header and shares its connection
       // with other requests, so it does not match.
       if (first.toString('latin1', 0, 64).startsWith(`GET ${memberProbePath} HTTP/1.1\r\nhost:`)) {
-        socket.on('data', () => socket.write(probed() ?? ''));
+        socket.on('data', () => socket.write(respondToProbe() ?? ''));
         return;
       }
       accepted += 1;
       sockets.add(socket);
-      act(socket);
+      onConnection(socket);
     });
   });
   server.listen({ host: '127.0.0.1', port });
@@ -73,12 +73,18 @@ async function watched(
     if (!server.listening) return;
     const closed = once(server, 'close');
     server.close();
-    for (const socket of all) socket.destroy();
+    for (const socket of allSockets) socket.destroy();
     await closed;
   };
   onTestFinished(stop);
   const address = server.address() as AddressInfo;
-  return { url: `http://127.0.0.1:${address.port}`, seen, sockets, accepted: () => accepted, stop };
+  return {
+    url: `http://127.0.0.1:${address.port}`,
+    seen: requests,
+    sockets,
+    accepted: () => accepted,
+    stop,
+  };
 }
 
 export async function collect(stream: IncomingMessage): Promise<Buffer> {
@@ -88,37 +94,37 @@ export async function collect(stream: IncomingMessage): Promise<Buffer> {
 }
 
 /** Starts a fake member that reads each request completely, then calls `behavior`. */
-export function member(behaviour: Behaviour, port = 0): Promise<Fake> {
-  const seen: Seen[] = [];
+export function member(behavior: MemberBehavior, port = 0): Promise<FakeServer> {
+  const requests: RecordedRequest[] = [];
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     void collect(request).then(
       (body) => {
         const { method = '', url = '', headers, rawHeaders } = request;
-        const one = { method, url, headers, rawHeaders, body };
-        seen.push(one);
-        behaviour(response, one);
+        const recorded = { method, url, headers, rawHeaders, body };
+        requests.push(recorded);
+        behavior(response, recorded);
       },
       () => undefined,
     );
   });
-  return watched((socket) => server.emit('connection', socket), seen, port);
+  return startFakeServer((socket) => server.emit('connection', socket), requests, port);
 }
 
 /** Starts a fake member that responds with its name. */
-export const named = (name: string, port = 0): Promise<Fake> =>
+export const named = (name: string, port = 0): Promise<FakeServer> =>
   member((response) => response.end(name), port);
 
 /** Starts a fake member that gets raw sockets instead of HTTP requests. */
 export const rawMember = (
-  act: (socket: Socket) => void,
-  { port = 0, probed = withoutProbe } = {},
-): Promise<Fake> => watched(act, [], port, probed);
+  onConnection: (socket: Socket) => void,
+  { port = 0, probed: respondToProbe = probeNotFound } = {},
+): Promise<FakeServer> => startFakeServer(onConnection, [], port, respondToProbe);
 
 /** Starts a fake peer port that reports `members()` as its cluster. */
 export async function peer(
   members: () => readonly unknown[],
   clusterId: () => string = () => 'b5dcd11575fe1d3d',
-): Promise<Fake> {
+): Promise<FakeServer> {
   return member((response) => {
     response.setHeader('X-Etcd-Cluster-Id', clusterId());
     response.end(JSON.stringify(members()));
@@ -138,13 +144,13 @@ export function tempDir(): string {
   return dir;
 }
 
-export type World = {
+export type ProxyFixture = {
   readonly url: string;
   readonly proxy: RunningProxy;
   readonly log: RecordingLog;
 };
 
-export async function proxyWith(options: Partial<ProxyOptions>): Promise<World> {
+export async function proxyWith(options: Partial<ProxyOptions>): Promise<ProxyFixture> {
   const log = new RecordingLog();
   const proxy = await startProxy({
     mode: 'readwrite',
@@ -171,12 +177,12 @@ export async function proxyWith(options: Partial<ProxyOptions>): Promise<World> 
 export async function proxyTo(
   urls: readonly string[],
   options: Partial<ProxyOptions> = {},
-): Promise<World> {
-  const directory = await peer(() => urls.map((url) => asMember(url, directory.url)));
-  return proxyWith({ peerUrls: [directory.url], ...options });
+): Promise<ProxyFixture> {
+  const peerServer = await peer(() => urls.map((url) => asMember(url, peerServer.url)));
+  return proxyWith({ peerUrls: [peerServer.url], ...options });
 }
 
-export type Answer = {
+export type HttpResult = {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly rawHeaders: readonly string[];
@@ -204,7 +210,7 @@ export async function ask(
   url: string,
   path: string,
   options: Parameters<typeof open>[2] = {},
-): Promise<Answer> {
+): Promise<HttpResult> {
   const { response } = await open(url, path, options);
   const { statusCode = 0, headers, rawHeaders } = response;
   const text = (await collect(response)).toString('utf8');
