@@ -22,8 +22,8 @@ export const leaseTtlMax = 9_000_000_000;
 export function checkRange(request: RangeRequest): MvccError | undefined {
   if (request.key === '') return 'emptyKey';
   const { sortOrder, sortTarget } = request;
-  const known = sortOrder >= 0 && sortOrder <= 2 && sortTarget >= 0 && sortTarget <= 4;
-  return known ? undefined : 'invalidSortOption';
+  const isValid = sortOrder >= 0 && sortOrder <= 2 && sortTarget >= 0 && sortTarget <= 4;
+  return isValid ? undefined : 'invalidSortOption';
 }
 
 export function checkPut(request: PutRequest): MvccError | undefined {
@@ -52,28 +52,28 @@ export function checkWatch(request: WatchCreateRequest): MvccError | undefined {
 export function checkTxn(request: TxnRequest, maxOps: number): MvccError | undefined {
   return (
     checkOperations(request, maxOps) ??
-    checkChanges(request.success) ??
-    checkChanges(request.failure)
+    checkOverlaps(request.success) ??
+    checkOverlaps(request.failure)
   );
 }
 
 /** Skips the full check for branches with fewer than two changes, which is the common case. */
-function checkChanges(branch: readonly RequestOp[]): MvccError | undefined {
+function checkOverlaps(branch: readonly RequestOp[]): MvccError | undefined {
   let changes = 0;
   for (const { requestRange, requestTxn } of branch) {
     if (requestRange === undefined) changes += requestTxn === undefined ? 1 : 2;
   }
-  return changes < 2 ? undefined : changesOf(branch).error;
+  return changes < 2 ? undefined : collectChanges(branch).error;
 }
 
 function checkOperations(request: TxnRequest, maxOps: number): MvccError | undefined {
   const { compare, success, failure } = request;
-  const left = maxOps - Math.max(compare.length, success.length, failure.length);
-  if (left < 0) return 'tooManyOperations';
+  const remainingOps = maxOps - Math.max(compare.length, success.length, failure.length);
+  if (remainingOps < 0) return 'tooManyOperations';
   if (compare.some(({ key }) => key === '')) return 'emptyKey';
   for (const branch of [success, failure]) {
     for (const operation of branch) {
-      const error = checkOperation(operation, left);
+      const error = checkOperation(operation, remainingOps);
       if (error !== undefined) return error;
     }
   }
@@ -100,16 +100,16 @@ type Changes = {
  * deleted. As in etcd, two overlaps go undetected: an open-ended deletion, and a deletion in a
  * nested transaction after the nested transaction with the put.
  */
-function changesOf(branch: readonly RequestOp[]): Changes {
-  const ownRanges: KeyRange[] = [];
+function collectChanges(branch: readonly RequestOp[]): Changes {
+  const directRanges: KeyRange[] = [];
   for (const { requestDeleteRange } of branch) {
     if (requestDeleteRange === undefined || requestDeleteRange.rangeEnd === openEnd) continue;
     const range = keyRange(requestDeleteRange.key, requestDeleteRange.rangeEnd);
-    if (!isEmptyRange(range)) ownRanges.push(range);
+    if (!isEmptyRange(range)) directRanges.push(range);
   }
-  let deleted = unionOf(ownRanges, []);
+  let deleted = unionOf(directRanges, []);
   const puts = new Set<Bytes>();
-  const add = (keys: Iterable<Bytes>): boolean => {
+  const addPuts = (keys: Iterable<Bytes>): boolean => {
     for (const key of keys) {
       if (puts.has(key) || isInUnion(deleted, key)) return false;
       puts.add(key);
@@ -118,18 +118,18 @@ function changesOf(branch: readonly RequestOp[]): Changes {
   };
   for (const { requestTxn } of branch) {
     if (requestTxn === undefined) continue;
-    const success = changesOf(requestTxn.success);
+    const success = collectChanges(requestTxn.success);
     if (success.error !== undefined) return success;
-    const failure = changesOf(requestTxn.failure);
+    const failure = collectChanges(requestTxn.failure);
     if (failure.error !== undefined) return failure;
     // Only one of the two branches runs, so both may put the same key.
-    if (!add(new Set([...success.puts, ...failure.puts]))) return duplicate;
+    if (!addPuts(new Set([...success.puts, ...failure.puts]))) return duplicateKeyResult;
     deleted = unionOf(unionOf(deleted, success.deleted), failure.deleted);
   }
   for (const { requestPut } of branch) {
-    if (requestPut !== undefined && !add([requestPut.key])) return duplicate;
+    if (requestPut !== undefined && !addPuts([requestPut.key])) return duplicateKeyResult;
   }
   return { puts, deleted };
 }
 
-const duplicate: Changes = { puts: new Set(), deleted: [], error: 'duplicateKey' };
+const duplicateKeyResult: Changes = { puts: new Set(), deleted: [], error: 'duplicateKey' };

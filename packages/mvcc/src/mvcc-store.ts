@@ -55,12 +55,12 @@ export class MvccStore {
   #keyspace = new Keyspace();
   readonly #hub = new WatchHub(this.#keyspace);
   /** Shared by all reads, because many short ones may start in one event-loop iteration. */
-  readonly #pace = new Pace(stepsMaxByDefault);
+  readonly #readBudget = new Pace(stepsMaxByDefault);
   /**
    * Steps that incremental writes have done since one of them last yielded. Many may run in one
    * event-loop iteration.
    */
-  #changed = 0;
+  #writeSteps = 0;
 
   /** The current revision. It starts at 1, and each request that changes a key increments it. */
   get revision(): number {
@@ -90,7 +90,7 @@ export class MvccStore {
   put(request: PutRequest): Result<PutResponse> {
     const error = refusalOfPut(this.#keyspace, request);
     if (error !== undefined) return refused(error);
-    return this.#done(putKey(this.#keyspace, request, this.revision + 1));
+    return this.#publish(putKey(this.#keyspace, request, this.revision + 1));
   }
 
   deleteRange(request: DeleteRangeRequest): Result<DeleteRangeResponse> {
@@ -108,10 +108,10 @@ export class MvccStore {
     const range = keyRange(request.key, request.rangeEnd);
     const work = this.#keyspace.stepsToDelete(range, request.prevKv);
     const revision = this.revision + 1;
-    const response = yield* this.#unseen({ work, stepsMax }, (keyspace, partMax) =>
-      deleteKeys(keyspace, request, { revision, stepsMax: partMax }),
+    const response = yield* this.#writeIsolated({ work, stepsMax }, (keyspace, partStepsMax) =>
+      deleteKeys(keyspace, request, { revision, stepsMax: partStepsMax }),
     );
-    return this.#done(response);
+    return this.#publish(response);
   }
 
   txn(request: TxnRequest): Result<TxnResponse> {
@@ -125,22 +125,27 @@ export class MvccStore {
   shortTxn(request: TxnRequest): Result<TxnResponse> | undefined {
     if (!isShort(request)) return undefined;
     const response = runShort(this.#keyspace, request);
-    return typeof response === 'string' ? refused(response) : this.#done(response);
+    return typeof response === 'string' ? refused(response) : this.#publish(response);
   }
 
   /** Runs any transaction incrementally. See `deleteRangeInParts`. */
-  *txnInParts(request: TxnRequest, partMax?: number): Parts<Result<TxnResponse>> {
+  *txnInParts(request: TxnRequest, customStepsMax?: number): Parts<Result<TxnResponse>> {
     const keyspace = this.#keyspace;
-    const stepsMax = partMax ?? stepsMaxByDefault;
-    const plan = yield* planInParts(keyspace, request, this.revision, this.#paceOf(partMax));
+    const stepsMax = customStepsMax ?? stepsMaxByDefault;
+    const plan = yield* planInParts(
+      keyspace,
+      request,
+      this.revision,
+      this.#budgetFor(customStepsMax),
+    );
     const error = refusalOfPlan(keyspace, plan);
     if (error !== undefined) return refused(error);
     const revision = this.revision + 1;
     const work = workOf(keyspace, plan, stepsMax);
-    const response = yield* this.#unseen({ work, stepsMax }, (copy, most) =>
-      runPlanInParts(copy, plan, { revision, stepsMax: most }),
+    const response = yield* this.#writeIsolated({ work, stepsMax }, (copy, partStepsMax) =>
+      runPlanInParts(copy, plan, { revision, stepsMax: partStepsMax }),
     );
-    return this.#done(response);
+    return this.#publish(response);
   }
 
   /**
@@ -151,7 +156,7 @@ export class MvccStore {
     if (revision <= this.compactRevision) return refused('compacted');
     if (revision > this.revision) return refused('futureRevision');
     this.#keyspace.compact(revision);
-    return this.#done(this.#header());
+    return this.#publish(this.#header());
   }
 
   /**
@@ -183,7 +188,7 @@ export class MvccStore {
     if (id === 0n) return refused('leaseNotFound');
     if (leases.get(id) !== undefined) return refused('leaseExists');
     leases.add(id, ttl, 0);
-    return this.#done({ ...this.#header(), id, ttl });
+    return this.#publish({ ...this.#header(), id, ttl });
   }
 
   /**
@@ -207,18 +212,18 @@ export class MvccStore {
     for (const id of leases) {
       const work = this.#keyspace.leases.get(id)?.keys.size ?? 0;
       const revision = this.revision + 1;
-      yield* this.#unseen({ work, stepsMax }, (keyspace, partMax) =>
-        endLease(keyspace, id, { revision, stepsMax: partMax }),
+      yield* this.#writeIsolated({ work, stepsMax }, (keyspace, partStepsMax) =>
+        endLease(keyspace, id, { revision, stepsMax: partStepsMax }),
       );
       this.#hub.tell();
     }
-    return this.#done(this.#header());
+    return this.#publish(this.#header());
   }
 
   /** Records a lease renewal at `logIndex` of the server's log. */
-  renew(id: bigint, at: number): Result<HeaderResponse> {
-    if (!this.#keyspace.leases.renew(id, at)) return refused('leaseNotFound');
-    return this.#done(this.#header());
+  renew(id: bigint, logIndex: number): Result<HeaderResponse> {
+    if (!this.#keyspace.leases.renew(id, logIndex)) return refused('leaseNotFound');
+    return this.#publish(this.#header());
   }
 
   /** Returns all leases in the order in which they were granted. */
@@ -245,7 +250,10 @@ export class MvccStore {
   ): Generator<undefined, Result<TxnResponse>> {
     if (!isReadOnly(request)) throw new Error('readTxn cannot run a transaction that may write');
     const keyspace = this.#keyspace;
-    return holdingCompaction(keyspace, readTxnInParts(keyspace, request, this.#paceOf(stepsMax)));
+    return holdingCompaction(
+      keyspace,
+      readTxnInParts(keyspace, request, this.#budgetFor(stepsMax)),
+    );
   }
 
   range(request: RangeRequest): Result<RangeResponse> {
@@ -262,7 +270,7 @@ export class MvccStore {
     const keyspace = this.#keyspace;
     const error = refusalOfRevision(keyspace, Math.max(request.revision, 0));
     if (error !== undefined) return refused(error);
-    const parts = rangeInParts(keyspace, request, keyspace.revision, this.#paceOf(stepsMax));
+    const parts = rangeInParts(keyspace, request, keyspace.revision, this.#budgetFor(stepsMax));
     return { ok: true, response: yield* holdingCompaction(keyspace, parts) };
   }
 
@@ -287,10 +295,10 @@ export class MvccStore {
   *hashInParts(revision: number, versionsMax = 5000): Generator<undefined, Result<HashKvResponse>> {
     const error = refusalOfRevision(this.#keyspace, Math.max(revision, 0));
     if (error !== undefined) return refused(error);
-    const answer = { ...this.#header(), compactRevision: this.compactRevision };
+    const fields = { ...this.#header(), compactRevision: this.compactRevision };
     const end = revision === 0 ? this.revision : revision;
     const hash = yield* contentHash(this.#keyspace, end, versionsMax);
-    return { ok: true, response: { ...answer, hash, hashRevision: end } };
+    return { ok: true, response: { ...fields, hash, hashRevision: end } };
   }
 
   /**
@@ -339,8 +347,8 @@ export class MvccStore {
     this.#hub.adopt(this.#keyspace);
   }
 
-  #paceOf(stepsMax: number | undefined): Pace {
-    return stepsMax === undefined ? this.#pace : new Pace(stepsMax);
+  #budgetFor(stepsMax: number | undefined): Pace {
+    return stepsMax === undefined ? this.#readBudget : new Pace(stepsMax);
   }
 
   #header(): HeaderResponse {
@@ -352,22 +360,22 @@ export class MvccStore {
    * replaces the keyspace. Any write first yields if, together with earlier writes, it would exceed
    * the budget of this event-loop iteration.
    */
-  *#unseen<Response>(
+  *#writeIsolated<Response>(
     { work, stepsMax }: { readonly work: number; readonly stepsMax: number },
-    change: (keyspace: Keyspace, stepsMax: number) => Parts<Response>,
+    write: (keyspace: Keyspace, stepsMax: number) => Parts<Response>,
   ): Parts<Response> {
     const keyspace = this.#keyspace;
-    if (this.#changed > 0 && this.#changed + work >= stepsMax) {
+    if (this.#writeSteps > 0 && this.#writeSteps + work >= stepsMax) {
       yield;
-      this.#changed = 0;
+      this.#writeSteps = 0;
     }
-    this.#changed += work + 1;
-    if (work <= stepsMax) return yield* change(keyspace, Infinity);
+    this.#writeSteps += work + 1;
+    if (work <= stepsMax) return yield* write(keyspace, Infinity);
     const copy = keyspace.copy();
     // Hold back all compaction, because it would also modify versions that the copy shares.
     const release = keyspace.holdCompaction(-1);
     try {
-      const response = yield* change(copy, stepsMax);
+      const response = yield* write(copy, stepsMax);
       keyspace.become(copy);
       return response;
     } finally {
@@ -375,7 +383,7 @@ export class MvccStore {
     }
   }
 
-  #done<Response>(response: Response): Result<Response> {
+  #publish<Response>(response: Response): Result<Response> {
     this.#hub.tell();
     return { ok: true, response };
   }

@@ -7,11 +7,11 @@ import { describe, expect, it } from 'vitest';
 import { key, rangeEnd } from './support/arbitraries.js';
 import { deleteRange, put, range, txn } from './support/requests.js';
 
-const reading = 0;
-const writing = 1;
+const readPermType = 0;
+const writePermType = 1;
 
 /** Creates an auth store with the user root, and a user ann who has the given permissions. */
-function withUsers(permissions: readonly Permission[]): AuthStore {
+function createAuthStore(permissions: readonly Permission[]): AuthStore {
   const auth = new AuthStore();
   for (const name of ['root', 'ann']) auth.addUser({ name, password: 'x', noPassword: false });
   auth.grantRole('root', 'root');
@@ -25,75 +25,85 @@ function withUsers(permissions: readonly Permission[]): AuthStore {
   return auth;
 }
 
-const askerOf = (name: string, { revision }: AuthStore): Asker => ({ name, revision });
+const requesterFor = (name: string, { revision }: AuthStore): Asker => ({ name, revision });
 
 describe('range permissions', () => {
   const permission = fc.record({ permType: fc.nat({ max: 2 }), key, rangeEnd });
 
   /** A key's immediate successor is the key plus "\0", so any gap between permissions starts at the end of one. */
-  const includes = (keys: { key: string; rangeEnd: string }, one: string): boolean => {
-    if (keys.rangeEnd === '') return one === keys.key;
-    return one >= keys.key && (keys.rangeEnd === '\0' || one < keys.rangeEnd);
+  const containsKey = (keyRange: { key: string; rangeEnd: string }, candidate: string): boolean => {
+    if (keyRange.rangeEnd === '') return candidate === keyRange.key;
+    return (
+      candidate >= keyRange.key && (keyRange.rangeEnd === '\0' || candidate < keyRange.rangeEnd)
+    );
   };
-  const endsOf = ({ key: one, rangeEnd: end }: Permission): string[] => [`${one}\0`, end];
+  const boundaryKeys = ({ key: start, rangeEnd: end }: Permission): string[] => [`${start}\0`, end];
 
   it('allows a range exactly if every key in it is allowed', () => {
     const cases = fc.tuple(fc.array(permission, { maxLength: 5 }), key, rangeEnd);
     fc.assert(
       fc.property(cases, ([permissions, from, end]) => {
         fc.pre(end === '' || end === '\0' || end > from);
-        const auth = withUsers(permissions);
+        const auth = createAuthStore(permissions);
         const access = new Access(auth, () => undefined);
-        const good = permissions.filter((one) => isSound(one) && one.permType !== writing);
-        const last = '\u00ff'.repeat(9);
-        const looked = [from, last, ...good.flatMap(endsOf)].filter((one) =>
-          includes({ key: from, rangeEnd: end }, one),
+        const readPermissions = permissions.filter(
+          (granted) => isValidRange(granted) && granted.permType !== writePermType,
         );
-        const expected = looked.every((one) => good.some((right) => includes(right, one)));
+        const highestKey = '\u00ff'.repeat(9);
+        const probeKeys = [from, highestKey, ...readPermissions.flatMap(boundaryKeys)].filter(
+          (candidate) => containsKey({ key: from, rangeEnd: end }, candidate),
+        );
+        const expected = probeKeys.every((candidate) =>
+          readPermissions.some((granted) => containsKey(granted, candidate)),
+        );
 
-        const refusal = access.refusalOfRange(askerOf('ann', auth), range(from, end));
+        const error = access.refusalOfRange(requesterFor('ann', auth), range(from, end));
 
-        expect(refusal).toBe(expected ? undefined : 'permissionDenied');
+        expect(error).toBe(expected ? undefined : 'permissionDenied');
       }),
       { numRuns: 500 },
     );
   });
 
   /** `grantPermission` rejects any other range. */
-  function isSound({ key: from, rangeEnd: end }: Permission): boolean {
+  function isValidRange({ key: from, rangeEnd: end }: Permission): boolean {
     return end === '' || end === '\0' || end > from;
   }
 });
 
 describe('Access', () => {
-  const auth = withUsers([
-    { permType: reading, key: 'r', rangeEnd: 's' },
-    { permType: writing, key: 'w', rangeEnd: 'x' },
+  const auth = createAuthStore([
+    { permType: readPermType, key: 'r', rangeEnd: 's' },
+    { permType: writePermType, key: 'w', rangeEnd: 'x' },
   ]);
   const store = new MvccStore();
   store.grant(7n, 60);
   store.put(put('other', '1', { lease: 7n }));
   const access = new Access(auth, (id) => store.lease(id));
-  const ann = askerOf('ann', auth);
-  const no = 'permissionDenied';
+  const ann = requesterFor('ann', auth);
+  const denied = 'permissionDenied';
 
   it.each([
     ['a read of a readable key', access.refusalOfRange(ann, range('r1')), undefined],
-    ['a read of a write-only key', access.refusalOfRange(ann, range('w1')), no],
+    ['a read of a write-only key', access.refusalOfRange(ann, range('w1')), denied],
     ['a put to a writable key', access.refusalOfPut(ann, put('w1')), undefined],
-    ['a put to a read-only key', access.refusalOfPut(ann, put('r1')), no],
+    ['a put to a read-only key', access.refusalOfPut(ann, put('r1')), denied],
     [
       'a put with prevKv to a write-only key',
       access.refusalOfPut(ann, put('w', '', { prevKv: true })),
-      no,
+      denied,
     ],
     [
       'a put with a lease that has forbidden keys',
       access.refusalOfPut(ann, put('w', '', { lease: 7n })),
-      no,
+      denied,
     ],
     ['a delete of a writable range', access.refusalOfDelete(ann, deleteRange('w', 'x')), undefined],
-    ['a delete past the writable range', access.refusalOfDelete(ann, deleteRange('w', 'y')), no],
+    [
+      'a delete past the writable range',
+      access.refusalOfDelete(ann, deleteRange('w', 'y')),
+      denied,
+    ],
     [
       'a forbidden read in a nested transaction',
       access.refusalOfTxn(
@@ -102,12 +112,12 @@ describe('Access', () => {
           success: [{ requestTxn: txn({ failure: [{ requestRange: range('w') }] }) }],
         }),
       ),
-      no,
+      denied,
     ],
-    ['revoking a lease that has forbidden keys', access.refusalOfLease(ann, 'write', 7n), no],
+    ['revoking a lease that has forbidden keys', access.refusalOfLease(ann, 'write', 7n), denied],
     [
       'revoking any lease as root',
-      access.refusalOfLease(askerOf('root', auth), 'write', 7n),
+      access.refusalOfLease(requesterFor('root', auth), 'write', 7n),
       undefined,
     ],
     [
@@ -122,19 +132,19 @@ describe('Access', () => {
     ],
     [
       'a request from an unknown user',
-      access.refusalOfRange(askerOf('eve', auth), range('r1')),
-      no,
+      access.refusalOfRange(requesterFor('eve', auth), range('r1')),
+      denied,
     ],
-  ])('checks %s (error: %s)', (_what, refusal, expected) => {
-    expect(refusal).toBe(expected);
+  ])('checks %s (error: %s)', (_label, error, expected) => {
+    expect(error).toBe(expected);
   });
 });
 
 describe('AuthStore', () => {
   it('rejects a missing permission, an empty range and an empty key', () => {
-    const auth = withUsers([]);
+    const auth = createAuthStore([]);
     auth.addRole('r');
-    const permission = { permType: reading, key: 'b', rangeEnd: 'a' };
+    const permission = { permType: readPermType, key: 'b', rangeEnd: 'a' };
 
     expect(auth.grantPermission('r', undefined)).toBe('permissionNotGiven');
     expect(auth.grantPermission('r', permission)).toBe('invalidAuthManagement');
@@ -143,14 +153,14 @@ describe('AuthStore', () => {
   });
 
   it('restores from its data, and resets without data', () => {
-    const auth = withUsers([{ permType: writing, key: 'w', rangeEnd: '' }]);
-    const other = new AuthStore();
+    const auth = createAuthStore([{ permType: writePermType, key: 'w', rangeEnd: '' }]);
+    const restored = new AuthStore();
 
-    other.restore(auth.data());
+    restored.restore(auth.data());
 
-    expect(other.data()).toEqual(auth.data());
-    expect(other.refusalOfRoot(askerOf('ann', auth))).toBe('permissionDenied');
-    other.restore(undefined);
-    expect(other.data()).toEqual(new AuthStore().data());
+    expect(restored.data()).toEqual(auth.data());
+    expect(restored.refusalOfRoot(requesterFor('ann', auth))).toBe('permissionDenied');
+    restored.restore(undefined);
+    expect(restored.data()).toEqual(new AuthStore().data());
   });
 });

@@ -12,15 +12,15 @@ import {
 import { describe, expect, it } from 'vitest';
 import { compare, deleteRange, put, range, txn } from './support/requests.js';
 
-const putOf = (key: string): RequestOp => ({ requestPut: put(key) });
-const deletionOf = (key: string, rangeEnd = ''): RequestOp => ({
+const putOp = (key: string): RequestOp => ({ requestPut: put(key) });
+const deleteOp = (key: string, rangeEnd = ''): RequestOp => ({
   requestDeleteRange: deleteRange(key, rangeEnd),
 });
-const nested = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => ({
+const nestedTxn = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => ({
   requestTxn: txn({ success, failure }),
 });
-const puts = (count: number, from = 0): RequestOp[] =>
-  Array.from({ length: count }, (_, at) => putOf(`k${from + at}`));
+const putOps = (count: number, from = 0): RequestOp[] =>
+  Array.from({ length: count }, (_, i) => putOp(`k${from + i}`));
 
 describe('request validation', () => {
   it('rejects an empty key', () => {
@@ -50,78 +50,78 @@ describe('request validation', () => {
 describe('transaction validation', () => {
   const ok = undefined;
   const cases: readonly [string, TxnRequest, MvccError | undefined][] = [
-    ['128 operations', txn({ success: puts(128) }), ok],
-    ['129 operations', txn({ failure: puts(129) }), 'tooManyOperations'],
-    ['127 operations in a nested transaction', txn({ success: [nested(puts(127))] }), ok],
+    ['128 operations', txn({ success: putOps(128) }), ok],
+    ['129 operations', txn({ failure: putOps(129) }), 'tooManyOperations'],
+    ['127 operations in a nested transaction', txn({ success: [nestedTxn(putOps(127))] }), ok],
     [
       '128 operations in a nested transaction',
-      txn({ success: [nested(puts(128))] }),
+      txn({ success: [nestedTxn(putOps(128))] }),
       'tooManyOperations',
     ],
     [
       '64 nested transactions of 64 operations each',
-      txn({ success: Array.from({ length: 64 }, (_, at) => nested(puts(64, at * 64))) }),
+      txn({ success: Array.from({ length: 64 }, (_, i) => nestedTxn(putOps(64, i * 64))) }),
       ok,
     ],
     ['a compare without a key', txn({ compare: [compare('')] }), 'emptyKey'],
     ['an empty operation', txn({ failure: [{}] }), 'keyNotFound'],
     [
       'both an empty key and a duplicate key',
-      txn({ success: [...puts(1), ...puts(1), putOf('')] }),
+      txn({ success: [...putOps(1), ...putOps(1), putOp('')] }),
       'emptyKey',
     ],
-    ['the same key twice', txn({ success: [putOf('a'), putOf('a')] }), 'duplicateKey'],
-    ['the same key in both branches', txn({ success: [putOf('a')], failure: [putOf('a')] }), ok],
+    ['the same key twice', txn({ success: [putOp('a'), putOp('a')] }), 'duplicateKey'],
+    ['the same key in both branches', txn({ success: [putOp('a')], failure: [putOp('a')] }), ok],
     [
       'the same key in both nested branches',
-      txn({ success: [nested([putOf('a')], [putOf('a')])] }),
+      txn({ success: [nestedTxn([putOp('a')], [putOp('a')])] }),
       ok,
     ],
     [
       'the same key inside and outside a nested transaction',
-      txn({ success: [putOf('a'), nested([], [putOf('a')])] }),
+      txn({ success: [putOp('a'), nestedTxn([], [putOp('a')])] }),
       'duplicateKey',
     ],
     [
       'the same key in two nested transactions',
-      txn({ success: [nested([putOf('a')]), nested([putOf('a')])] }),
+      txn({ success: [nestedTxn([putOp('a')]), nestedTxn([putOp('a')])] }),
       'duplicateKey',
     ],
     [
       'a put in a deleted range',
-      txn({ success: [putOf('b'), deletionOf('a', 'c')] }),
+      txn({ success: [putOp('b'), deleteOp('a', 'c')] }),
       'duplicateKey',
     ],
-    ['a put just past a deleted range', txn({ success: [deletionOf('a', 'b'), putOf('b')] }), ok],
-    ['a put of a deleted key', txn({ failure: [deletionOf('b'), putOf('b')] }), 'duplicateKey'],
+    ['a put just past a deleted range', txn({ success: [deleteOp('a', 'b'), putOp('b')] }), ok],
+    ['a put of a deleted key', txn({ failure: [deleteOp('b'), putOp('b')] }), 'duplicateKey'],
     [
       'a nested put in a deleted range',
-      txn({ success: [nested([putOf('b')]), deletionOf('a', 'c')] }),
+      txn({ success: [nestedTxn([putOp('b')]), deleteOp('a', 'c')] }),
       'duplicateKey',
     ],
     [
       'a put in a nested deletion',
-      txn({ success: [putOf('b'), nested([deletionOf('a', 'c')])] }),
+      txn({ success: [putOp('b'), nestedTxn([deleteOp('a', 'c')])] }),
       'duplicateKey',
     ],
-    ['deletions that overlap', txn({ success: [deletionOf('a', 'c'), deletionOf('b', 'd')] }), ok],
+    ['deletions that overlap', txn({ success: [deleteOp('a', 'c'), deleteOp('b', 'd')] }), ok],
     [
       'a put between deletions',
-      txn({ success: [deletionOf('a', 'c'), deletionOf('d', 'f'), putOf('c')] }),
+      txn({ success: [deleteOp('a', 'c'), deleteOp('d', 'f'), putOp('c')] }),
       ok,
     ],
     [
       'a nested deletion followed by a nested put',
-      txn({ success: [nested([deletionOf('b')]), nested([putOf('b')])] }),
+      txn({ success: [nestedTxn([deleteOp('b')]), nestedTxn([putOp('b')])] }),
       'duplicateKey',
     ],
     // etcd accepts the next two cases, because its overlap check misses them.
     [
       'a nested put followed by a nested deletion',
-      txn({ success: [nested([putOf('b')]), nested([deletionOf('b')])] }),
+      txn({ success: [nestedTxn([putOp('b')]), nestedTxn([deleteOp('b')])] }),
       ok,
     ],
-    ['a put in an open-ended deletion', txn({ success: [putOf('b'), deletionOf('a', '\0')] }), ok],
+    ['a put in an open-ended deletion', txn({ success: [putOp('b'), deleteOp('a', '\0')] }), ok],
   ];
 
   it.each(cases)('checks a transaction with %s', (_, request, error) => {
@@ -130,10 +130,16 @@ describe('transaction validation', () => {
 
   it('considers every branch in isReadOnly and isSerializable', () => {
     const read = { requestRange: range('a') };
-    const local = { requestRange: range('a', '', { serializable: true }) };
-    expect(isReadOnly(txn({ success: [read, nested([read])] }))).toBe(true);
-    expect(isReadOnly(txn({ success: [read], failure: [nested([], [putOf('a')])] }))).toBe(false);
-    expect(isSerializable(txn({ success: [local, nested([local])] }))).toBe(true);
-    expect(isSerializable(txn({ success: [local], failure: [nested([read])] }))).toBe(false);
+    const serializableRead = { requestRange: range('a', '', { serializable: true }) };
+    expect(isReadOnly(txn({ success: [read, nestedTxn([read])] }))).toBe(true);
+    expect(isReadOnly(txn({ success: [read], failure: [nestedTxn([], [putOp('a')])] }))).toBe(
+      false,
+    );
+    expect(
+      isSerializable(txn({ success: [serializableRead, nestedTxn([serializableRead])] })),
+    ).toBe(true);
+    expect(isSerializable(txn({ success: [serializableRead], failure: [nestedTxn([read])] }))).toBe(
+      false,
+    );
   });
 });

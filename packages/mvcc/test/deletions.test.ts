@@ -13,39 +13,39 @@ beforeEach(() => {
   for (const key of keys) store.put(put(key, key));
 });
 
-function sure<Response>(result: Result<Response>): Response {
+function unwrap<Response>(result: Result<Response>): Response {
   if (!result.ok) throw new Error(`rejected: ${result.error}`);
   return result.response;
 }
 
-const read = (more = {}): string[] =>
-  sure(store.range(range('\0', '\0', more))).kvs.map(({ key }) => key);
+const readKeys = (overrides = {}): string[] =>
+  unwrap(store.range(range('\0', '\0', overrides))).kvs.map(({ key }) => key);
 
-function eventsFrom(startRevision: number): readonly Event[] {
+function readEvents(startRevision: number): readonly Event[] {
   const options = { key: '', rangeEnd: '\0', startRevision, filters: [], prevKv: true };
-  const silent = { onEvents: () => undefined, onBehind: () => undefined };
-  const watcher = store.watch(options, silent);
-  const reading = watcher.read(Infinity);
-  if (reading.kind !== 'events') throw new Error('the revision is compacted');
-  return reading.events;
+  const noopListener = { onEvents: () => undefined, onBehind: () => undefined };
+  const watcher = store.watch(options, noopListener);
+  const result = watcher.read(Infinity);
+  if (result.kind !== 'events') throw new Error('the revision is compacted');
+  return result.events;
 }
 
 it('deletes all keys without visiting any of them', () => {
   let visits = 0;
   const stop = countVisits(() => (visits += 1));
-  const { deleted } = sure(store.deleteRange(deleteRange('\0', '\0')));
+  const { deleted } = unwrap(store.deleteRange(deleteRange('\0', '\0')));
   stop();
 
   expect([deleted, visits]).toEqual([3000, 0]);
-  expect([read(), store.keys]).toEqual([[], 0]);
+  expect([readKeys(), store.keys]).toEqual([[], 0]);
 });
 
 it('notifies single-key watchers of a bulk deletion without visiting other keys', () => {
-  const more = keys.map((key) => `more ${key}`);
-  for (const key of more) store.put(put(key, key));
-  const told: (readonly Event[])[] = [];
-  const listener = { onEvents: (events: readonly Event[]) => void told.push(events) };
-  const watched = [...keys, ...more].filter((_, i) => i % 300 === 0);
+  const extraKeys = keys.map((key) => `more ${key}`);
+  for (const key of extraKeys) store.put(put(key, key));
+  const batches: (readonly Event[])[] = [];
+  const listener = { onEvents: (events: readonly Event[]) => void batches.push(events) };
+  const watched = [...keys, ...extraKeys].filter((_, i) => i % 300 === 0);
   for (const key of watched) {
     const options = { key, rangeEnd: '', startRevision: 0, filters: [], prevKv: true };
     store.watch(options, { ...listener, onBehind: () => undefined });
@@ -55,7 +55,7 @@ it('notifies single-key watchers of a bulk deletion without visiting other keys'
   store.deleteRange(deleteRange('\0', '\0'));
   stop();
 
-  expect(told).toMatchObject(watched.map((key) => [{ type: 1, prevKv: { key, value: key } }]));
+  expect(batches).toMatchObject(watched.map((key) => [{ type: 1, prevKv: { key, value: key } }]));
   expect(visits).toBeLessThan(10 * watched.length);
 });
 
@@ -63,9 +63,9 @@ it('records a bulk deletion in the history as individual deletions', () => {
   store.deleteRange(deleteRange('0010', '2990'));
   const { revision } = store;
 
-  expect(read()).toEqual([...keys.slice(0, 10), ...keys.slice(2990)]);
-  expect(read({ revision: revision - 1 })).toEqual(keys);
-  expect(eventsFrom(revision)).toMatchObject(
+  expect(readKeys()).toEqual([...keys.slice(0, 10), ...keys.slice(2990)]);
+  expect(readKeys({ revision: revision - 1 })).toEqual(keys);
+  expect(readEvents(revision)).toMatchObject(
     keys.slice(10, 2990).map((key) => ({
       type: 1,
       kv: { key, modRevision: revision, value: '' },
@@ -80,9 +80,9 @@ it('treats a key that is put after a bulk deletion as new', () => {
   store.deleteRange(deleteRange('\0', '\0'));
   store.put(put('1000', 'and again'));
 
-  const { kvs } = sure(store.range(range('\0', '\0')));
+  const { kvs } = unwrap(store.range(range('\0', '\0')));
   expect(kvs).toMatchObject([{ key: '1000', value: 'and again', version: 1 }]);
-  expect(eventsFrom(store.revision - 2).map(({ type, kv }) => [type, kv.key])).toEqual([
+  expect(readEvents(store.revision - 2).map(({ type, kv }) => [type, kv.key])).toEqual([
     [0, '1000'],
     [1, '1000'],
     [0, '1000'],
@@ -91,25 +91,29 @@ it('treats a key that is put after a bulk deletion as new', () => {
 
 it('recreates single keys after a bulk deletion without visiting the others', () => {
   store.deleteRange(deleteRange('\0', '\0'));
-  const again = keys.filter((_, i) => i % 300 === 0);
+  const recreatedKeys = keys.filter((_, i) => i % 300 === 0);
   let visits = 0;
   const stop = countVisits(() => (visits += 1));
-  for (const key of again) store.put(put(key, 'again'));
+  for (const key of recreatedKeys) store.put(put(key, 'again'));
   stop();
 
-  expect(read()).toEqual(again);
-  expect(visits).toBeLessThan(10 * again.length);
-  expect(read({ revision: store.revision - again.length - 1 })).toEqual(keys);
+  expect(readKeys()).toEqual(recreatedKeys);
+  expect(visits).toBeLessThan(10 * recreatedKeys.length);
+  expect(readKeys({ revision: store.revision - recreatedKeys.length - 1 })).toEqual(keys);
 });
 
 it('gives two bulk deletions and a put in one transaction the same revision', () => {
-  const everything = { requestDeleteRange: deleteRange('\0', '\0') };
-  const { responses } = sure(
-    store.txn(txn({ success: [everything, { requestPut: put('0001') }, everything] })),
+  const deleteAll = { requestDeleteRange: deleteRange('\0', '\0') };
+  const { responses } = unwrap(
+    store.txn(txn({ success: [deleteAll, { requestPut: put('0001') }, deleteAll] })),
   );
 
-  expect(responses.map((one) => one.responseDeleteRange?.deleted)).toEqual([3000, undefined, 1]);
-  expect(eventsFrom(store.revision)).toHaveLength(3002);
+  expect(responses.map((response) => response.responseDeleteRange?.deleted)).toEqual([
+    3000,
+    undefined,
+    1,
+  ]);
+  expect(readEvents(store.revision)).toHaveLength(3002);
 });
 
 it('frees everything after a bulk deletion is compacted', () => {
@@ -118,14 +122,14 @@ it('frees everything after a bulk deletion is compacted', () => {
   while (store.continueCompaction());
 
   expect(store.bytes).toBe(0);
-  const picture = new MvccStore();
+  const restored = new MvccStore();
   const snapshot = store.beginSnapshot();
   const chunks: Uint8Array[] = [];
   for (let chunk = snapshot.next(1e6); chunk !== undefined; chunk = snapshot.next(1e6)) {
     chunks.push(chunk);
   }
-  picture.restore(chunks);
-  expect([picture.revision, picture.keys]).toEqual([store.revision, 0]);
+  restored.restore(chunks);
+  expect([restored.revision, restored.keys]).toEqual([store.revision, 0]);
 });
 
 it('detaches deleted keys from their lease', () => {
@@ -135,5 +139,5 @@ it('detaches deleted keys from their lease', () => {
 
   expect([...(store.lease(7n)?.keys ?? [])]).toEqual(['2000']);
   store.revoke([7n]);
-  expect(read()).toEqual(keys.slice(1500).filter((key) => key !== '2000'));
+  expect(readKeys()).toEqual(keys.slice(1500).filter((key) => key !== '2000'));
 });

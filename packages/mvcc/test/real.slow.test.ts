@@ -20,7 +20,7 @@ import { answerJson, ask, etcd, readStream, requestJson, startEtcd } from './sup
 const hasEtcd = existsSync(etcd);
 if (!hasEtcd) console.log(`mvcc: no ${etcd} found, skipping the comparison`);
 
-const texts: Partial<Record<MvccError, string>> = {
+const errorMessages: Partial<Record<MvccError, string>> = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   duplicateKey: 'etcdserver: duplicate key given in txn request',
   futureRevision: 'etcdserver: mvcc: required revision is a future revision',
@@ -56,46 +56,50 @@ it.runIf(hasEtcd)('returns the same responses, revisions and events as a real et
   const url = await startEtcd();
   const store = new MvccStore();
 
-  for (const [at, one] of fc.sample(request, { seed, numRuns: 500 }).entries()) {
-    const { ours, path, body } = run(store, one);
-    expect({ seed, at, body, answer: await ask(url, path, body) }).toEqual({
+  for (const [stepIndex, step] of fc.sample(request, { seed, numRuns: 500 }).entries()) {
+    const { ours, path, body } = applyStep(store, step);
+    expect({ seed, at: stepIndex, body, answer: await ask(url, path, body) }).toEqual({
       seed,
-      at,
+      at: stepIndex,
       body,
       answer: ours,
     });
   }
 
-  for (const ID of ids) {
-    const theirs = await ask(url, 'lease/timetolive', { ID: String(ID), keys: true });
-    const { keys = [] } = theirs as { keys?: string[] };
-    const texts = keys.map((key) => Buffer.from(key, 'base64').toString('latin1'));
-    expect([seed, ID, texts.sort()]).toEqual([seed, ID, [...(store.lease(ID)?.keys ?? [])].sort()]);
+  for (const leaseId of ids) {
+    const etcdResponse = await ask(url, 'lease/timetolive', { ID: String(leaseId), keys: true });
+    const { keys = [] } = etcdResponse as { keys?: string[] };
+    const etcdKeys = keys.map((key) => Buffer.from(key, 'base64').toString('latin1'));
+    expect([seed, leaseId, etcdKeys.sort()]).toEqual([
+      seed,
+      leaseId,
+      [...(store.lease(leaseId)?.keys ?? [])].sort(),
+    ]);
   }
-  expect([seed, await historyOf(url, store)]).toEqual([seed, ourHistory(store)]);
+  expect([seed, await readEtcdHistory(url, store)]).toEqual([seed, readOurHistory(store)]);
 });
 
-const everything = { key: '\0', rangeEnd: '\0', filters: [], prevKv: true };
+const watchAll = { key: '\0', rangeEnd: '\0', filters: [], prevKv: true };
 /** Start after the compacted revision, because etcd 3.4 drops the deletions of that revision. */
-const oldest = (store: MvccStore): number => Math.max(store.compactRevision + 1, 1);
+const oldestRevision = (store: MvccStore): number => Math.max(store.compactRevision + 1, 1);
 
-function ourHistory(store: MvccStore): unknown[] {
+function readOurHistory(store: MvccStore): unknown[] {
   const listener = { onEvents: () => undefined, onBehind: () => undefined };
-  const watcher = store.watch({ ...everything, startRevision: oldest(store) }, listener);
-  const reading = watcher.read(Infinity);
-  if (reading.kind === 'compacted') throw new Error('the compacted revision cannot be watched');
-  return reading.events.map(({ type, ...event }) => ({
+  const watcher = store.watch({ ...watchAll, startRevision: oldestRevision(store) }, listener);
+  const result = watcher.read(Infinity);
+  if (result.kind === 'compacted') throw new Error('the compacted revision cannot be watched');
+  return result.events.map(({ type, ...event }) => ({
     ...(type === 1 ? { type: 'DELETE' } : {}),
     ...(answerJson(event) as object),
   }));
 }
 
 /** Returns etcd's events up to the current revision. */
-async function historyOf(url: string, store: MvccStore): Promise<unknown[]> {
+async function readEtcdHistory(url: string, store: MvccStore): Promise<unknown[]> {
   const events: { kv: { mod_revision: string } }[] = [];
   // Nothing has changed since the compaction, so an etcd watch would block.
-  if (oldest(store) > store.revision) return events;
-  const createRequest = { ...everything, startRevision: oldest(store) };
+  if (oldestRevision(store) > store.revision) return events;
+  const createRequest = { ...watchAll, startRevision: oldestRevision(store) };
   await readStream(`${url}/watch`, { createRequest }, (result) => {
     events.push(...((result.events ?? []) as typeof events));
     return events.at(-1)?.kv.mod_revision === String(store.revision) ? 'done' : 'more';
@@ -103,89 +107,93 @@ async function historyOf(url: string, store: MvccStore): Promise<unknown[]> {
   return events;
 }
 
-type Asked = { readonly ours: unknown; readonly path: string; readonly body: unknown };
+type Comparison = { readonly ours: unknown; readonly path: string; readonly body: unknown };
 
 /** Applies a request to our store. Returns our response, and the path and body of the equivalent etcd request. */
-function run(store: MvccStore, one: Request): Asked {
-  switch (one.kind) {
+function applyStep(store: MvccStore, step: Request): Comparison {
+  switch (step.kind) {
     case 'put':
       return {
-        ours: plain(store.put(one.request)),
+        ours: toGatewayResult(store.put(step.request)),
         path: 'kv/put',
-        body: requestJson(one.request),
+        body: requestJson(step.request),
       };
     case 'deleteRange': {
-      const ours = plain(store.deleteRange(one.request));
-      return { ours, path: 'kv/deleterange', body: requestJson(one.request) };
+      const ours = toGatewayResult(store.deleteRange(step.request));
+      return { ours, path: 'kv/deleterange', body: requestJson(step.request) };
     }
     case 'range': {
-      const recent = recentRange(store, one.request);
-      return { ours: plain(store.range(recent)), path: 'kv/range', body: requestJson(recent) };
+      const recent = recentRange(store, step.request);
+      return {
+        ours: toGatewayResult(store.range(recent)),
+        path: 'kv/range',
+        body: requestJson(recent),
+      };
     }
     case 'txn': {
-      const recent = recentTxn(store, one.request);
+      const recent = recentTxn(store, step.request);
       // etcd crashes on a put with ignoreValue for a key that the same transaction has just deleted.
-      if (ignores(recent))
-        return run(store, { kind: 'txn', request: { ...recent, success: [], failure: [] } });
+      if (crashesEtcd(recent))
+        return applyStep(store, { kind: 'txn', request: { ...recent, success: [], failure: [] } });
       const error = checkTxn(recent, 128);
-      const ours = error === undefined ? plain(store.txn(recent)) : texts[error];
+      const ours = error === undefined ? toGatewayResult(store.txn(recent)) : errorMessages[error];
       return { ours, path: 'kv/txn', body: requestJson(recent) };
     }
     case 'compact': {
-      const revision = store.revision + 1 - one.back;
-      const ours = plain(store.compact(revision));
+      const revision = store.revision + 1 - step.back;
+      const ours = toGatewayResult(store.compact(revision));
       store.continueCompaction(3);
       return { ours, path: 'kv/compaction', body: { revision } };
     }
     case 'grant': {
-      const result = store.grant(one.id, 9000);
+      const result = store.grant(step.id, 9000);
       const { revision } = store;
-      const granted = { header: { revision: String(revision) }, ID: String(one.id), TTL: '9000' };
-      const body = { ID: String(one.id), TTL: 9000 };
-      return { ours: result.ok ? granted : plain(result), path: 'lease/grant', body };
+      const granted = { header: { revision: String(revision) }, ID: String(step.id), TTL: '9000' };
+      const body = { ID: String(step.id), TTL: 9000 };
+      return { ours: result.ok ? granted : toGatewayResult(result), path: 'lease/grant', body };
     }
     case 'revoke': {
-      const ours = plain(store.revoke([one.id]));
-      return { ours, path: 'lease/revoke', body: { ID: String(one.id) } };
+      const ours = toGatewayResult(store.revoke([step.id]));
+      return { ours, path: 'lease/revoke', body: { ID: String(step.id) } };
     }
   }
 }
 
-const plain = (result: Result<object>): unknown =>
-  result.ok ? answerJson(result.response) : texts[result.error];
+const toGatewayResult = (result: Result<object>): unknown =>
+  result.ok ? answerJson(result.response) : errorMessages[result.error];
 
 /** Maps a small number to a revision near the current one. */
-const near = (store: MvccStore, back: number): number =>
+const recentRevision = (store: MvccStore, back: number): number =>
   back === 0 ? 0 : Math.max(store.revision + 2 - back, 1);
 
-function recentRange(store: MvccStore, asked: RangeRequest): RangeRequest {
+function recentRange(store: MvccStore, original: RangeRequest): RangeRequest {
   return {
-    ...asked,
+    ...original,
     // etcd applies the limit before sorting if a sort target is given without an order.
-    limit: asked.sortOrder === 0 && asked.sortTarget !== 0 ? 0 : asked.limit,
-    revision: near(store, asked.revision),
-    minModRevision: near(store, asked.minModRevision),
-    maxModRevision: near(store, asked.maxModRevision),
-    minCreateRevision: near(store, asked.minCreateRevision),
-    maxCreateRevision: near(store, asked.maxCreateRevision),
+    limit: original.sortOrder === 0 && original.sortTarget !== 0 ? 0 : original.limit,
+    revision: recentRevision(store, original.revision),
+    minModRevision: recentRevision(store, original.minModRevision),
+    maxModRevision: recentRevision(store, original.maxModRevision),
+    minCreateRevision: recentRevision(store, original.minCreateRevision),
+    maxCreateRevision: recentRevision(store, original.maxCreateRevision),
   };
 }
 
 function recentTxn(store: MvccStore, { compare, success, failure }: TxnRequest): TxnRequest {
-  const recent = (operation: RequestOp): RequestOp => {
+  const toRecent = (operation: RequestOp): RequestOp => {
     const { requestRange, requestTxn } = operation;
     if (requestRange !== undefined) return { requestRange: recentRange(store, requestRange) };
     return requestTxn === undefined ? operation : { requestTxn: recentTxn(store, requestTxn) };
   };
   return {
-    compare: compare.map((one) => withOneTarget(store, one)),
-    success: success.map(recent),
-    failure: failure.map(recent),
+    compare: compare.map((comparison) => withOneTarget(store, comparison)),
+    success: success.map(toRecent),
+    failure: failure.map(toRecent),
   };
 }
 
 /** True if the transaction has both an open-ended deletion and a put that ignores its value or lease. */
-function ignores(request: TxnRequest): boolean {
+function crashesEtcd(request: TxnRequest): boolean {
   const text = JSON.stringify(answerJson(request));
   return (
     text.includes('"ignore_') && /"request_delete_range":\{[^}]*"range_end":"AA=="/u.test(text)
@@ -193,15 +201,15 @@ function ignores(request: TxnRequest): boolean {
 }
 
 /** The protocol allows only one comparison value, so clear the others. */
-function withOneTarget(store: MvccStore, asked: Compare): Compare {
-  const { result, target, key, rangeEnd } = asked;
-  const none = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };
+function withOneTarget(store: MvccStore, original: Compare): Compare {
+  const { result, target, key, rangeEnd } = original;
+  const zeroValues = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };
   const values = [
-    { version: asked.version },
-    { createRevision: near(store, asked.createRevision) },
-    { modRevision: near(store, asked.modRevision) },
-    { value: asked.value },
-    { lease: asked.lease },
+    { version: original.version },
+    { createRevision: recentRevision(store, original.createRevision) },
+    { modRevision: recentRevision(store, original.modRevision) },
+    { value: original.value },
+    { lease: original.lease },
   ];
-  return { ...none, result, target, key, rangeEnd, ...values[target] };
+  return { ...zeroValues, result, target, key, rangeEnd, ...values[target] };
 }

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { deleteRange, put, range } from './support/requests.js';
 import { watch } from './support/told.js';
 
-function filledStore(): MvccStore {
+function createFilledStore(): MvccStore {
   const store = new MvccStore();
   store.grant(-5n, 60);
   for (const key of ['a', 'b\u00ff', 'c']) store.put(put(key, 'x'.repeat(100), { lease: -5n }));
@@ -16,7 +16,7 @@ function filledStore(): MvccStore {
   return store;
 }
 
-function snapshotOf(store: MvccStore, maxBytes = 50): Uint8Array[] {
+function takeSnapshot(store: MvccStore, maxBytes = 50): Uint8Array[] {
   const snapshot = store.beginSnapshot();
   const chunks: Uint8Array[] = [];
   for (;;) {
@@ -26,11 +26,11 @@ function snapshotOf(store: MvccStore, maxBytes = 50): Uint8Array[] {
   }
 }
 
-const bytesOf = (store: MvccStore): Uint8Array =>
-  Uint8Array.from(snapshotOf(store).flatMap((one) => [...one]));
+const snapshotBytes = (store: MvccStore): Uint8Array =>
+  Uint8Array.from(takeSnapshot(store).flatMap((chunk) => [...chunk]));
 
 /** Creates a version as another store would export it. Without a value, it is a deletion. */
-const change = (modRevision: number, key: string, value?: string): KeyValue => ({
+const importedVersion = (modRevision: number, key: string, value?: string): KeyValue => ({
   key,
   createRevision: value === undefined ? 0 : modRevision,
   modRevision,
@@ -42,26 +42,35 @@ const change = (modRevision: number, key: string, value?: string): KeyValue => (
 describe('MvccStore.load', () => {
   it('imports content whose compaction dropped deletions or was interrupted, and snapshots it', () => {
     const store = new MvccStore();
-    const old = [change(2, 'a', '1'), change(3, 'a', '2'), change(4, 'b', '1'), change(5, 'b')];
+    const baseVersions = [
+      importedVersion(2, 'a', '1'),
+      importedVersion(3, 'a', '2'),
+      importedVersion(4, 'b', '1'),
+      importedVersion(5, 'b'),
+    ];
     // Revision 6 was a deletion.
-    store.load({ compactRevision: 6, versions: [...old, change(7, 'c', '1')], leases: [] });
+    store.load({
+      compactRevision: 6,
+      versions: [...baseVersions, importedVersion(7, 'c', '1')],
+      leases: [],
+    });
     const restored = new MvccStore();
-    restored.restore(snapshotOf(store));
+    restored.restore(takeSnapshot(store));
 
-    for (const one of [store, restored]) {
-      const found = one.range(range('\0', '\0'));
-      expect(found.ok && found.response.kvs.map(({ key, value }) => key + value)).toEqual([
+    for (const candidate of [store, restored]) {
+      const result = candidate.range(range('\0', '\0'));
+      expect(result.ok && result.response.kvs.map(({ key, value }) => key + value)).toEqual([
         'a2',
         'c1',
       ]);
-      expect([one.revision, one.compactRevision]).toEqual([7, 6]);
+      expect([candidate.revision, candidate.compactRevision]).toEqual([7, 6]);
     }
   });
 
   it('continues from the compacted revision even if no later change exists', () => {
     const store = new MvccStore();
 
-    store.load({ compactRevision: 9, versions: [change(2, 'a', '1')], leases: [] });
+    store.load({ compactRevision: 9, versions: [importedVersion(2, 'a', '1')], leases: [] });
     store.put(put('b'));
 
     expect([store.revision, store.keys]).toEqual([10, 2]);
@@ -70,20 +79,23 @@ describe('MvccStore.load', () => {
 
 describe('MvccStore.leaveOutRevisions', () => {
   it('makes the skipped revisions unreadable, also after a snapshot is restored', () => {
-    const store = filledStore();
+    const store = createFilledStore();
     const before = store.range(range('\0', '\0'));
     const { revision } = store;
     store.leaveOutRevisions(1_000);
     const restored = new MvccStore();
-    restored.restore(snapshotOf(store));
+    restored.restore(takeSnapshot(store));
 
-    for (const one of [store, restored]) {
-      const past = { ...range('a'), revision: revision + 500 };
-      const found = one.range(range('\0', '\0'));
-      expect([one.revision, one.compactRevision]).toEqual([revision + 1_000, revision + 1_000]);
-      expect(one.range(past)).toMatchObject({ ok: false, error: 'compacted' });
-      expect(found.ok && found.response.kvs).toEqual(before.ok && before.response.kvs);
-      expect(one.put(put('new'))).toMatchObject({
+    for (const candidate of [store, restored]) {
+      const pastRequest = { ...range('a'), revision: revision + 500 };
+      const result = candidate.range(range('\0', '\0'));
+      expect([candidate.revision, candidate.compactRevision]).toEqual([
+        revision + 1_000,
+        revision + 1_000,
+      ]);
+      expect(candidate.range(pastRequest)).toMatchObject({ ok: false, error: 'compacted' });
+      expect(result.ok && result.response.kvs).toEqual(before.ok && before.response.kvs);
+      expect(candidate.put(put('new'))).toMatchObject({
         response: { header: { revision: revision + 1_001 } },
       });
     }
@@ -92,8 +104,8 @@ describe('MvccStore.leaveOutRevisions', () => {
 
 describe('snapshots', () => {
   it('captures the state at its start', () => {
-    const store = filledStore();
-    const wanted = store.range(range('\0', '\0'));
+    const store = createFilledStore();
+    const expected = store.range(range('\0', '\0'));
     const { revision } = store;
     const snapshot = store.beginSnapshot();
     const chunks: Uint8Array[] = [];
@@ -109,12 +121,12 @@ describe('snapshots', () => {
     restored.restore(chunks);
 
     expect(restored.revision).toBe(revision);
-    expect(restored.range(range('\0', '\0'))).toEqual(wanted);
+    expect(restored.range(range('\0', '\0'))).toEqual(expected);
     expect(chunks.length).toBeGreaterThan(3);
   });
 
   it('holds back compaction until it is finished or canceled', () => {
-    const store = filledStore();
+    const store = createFilledStore();
     const [first, second] = [store.beginSnapshot(), store.beginSnapshot()];
     store.compact(store.revision);
     first.cancel();
@@ -130,10 +142,10 @@ describe('snapshots', () => {
   });
 
   it('rejects any corrupted or missing byte and leaves the store unchanged', () => {
-    const bytes = bytesOf(filledStore());
+    const bytes = snapshotBytes(createFilledStore());
     const store = new MvccStore();
     store.put(put('kept'));
-    const refusal = (chunks: Uint8Array[]): unknown => {
+    const tryRestore = (chunks: Uint8Array[]): unknown => {
       try {
         store.restore(chunks);
         return undefined;
@@ -142,20 +154,23 @@ describe('snapshots', () => {
       }
     };
 
-    for (let at = 0; at < bytes.length; at += 1) {
-      const changed = bytes.slice();
-      changed[at]! ^= 1 << (at % 8);
-      expect([at, refusal([changed])]).toEqual([at, 'E_SNAPSHOT_DAMAGED']);
-      expect([at, refusal([bytes.subarray(0, at)])]).toEqual([at, 'E_SNAPSHOT_DAMAGED']);
+    for (let offset = 0; offset < bytes.length; offset += 1) {
+      const corrupted = bytes.slice();
+      corrupted[offset]! ^= 1 << (offset % 8);
+      expect([offset, tryRestore([corrupted])]).toEqual([offset, 'E_SNAPSHOT_DAMAGED']);
+      expect([offset, tryRestore([bytes.subarray(0, offset)])]).toEqual([
+        offset,
+        'E_SNAPSHOT_DAMAGED',
+      ]);
     }
-    expect(refusal([bytes, Uint8Array.of(0)])).toBe('E_SNAPSHOT_DAMAGED');
+    expect(tryRestore([bytes, Uint8Array.of(0)])).toBe('E_SNAPSHOT_DAMAGED');
     expect(store.range(range('kept'))).toMatchObject({ response: { count: 1 } });
-    expect(refusal([...bytes].map((byte) => Uint8Array.of(byte)))).toBeUndefined();
-    expect(store.revision).toBe(filledStore().revision);
+    expect(tryRestore([...bytes].map((byte) => Uint8Array.of(byte)))).toBeUndefined();
+    expect(store.revision).toBe(createFilledStore().revision);
   });
 
   it('rejects an unknown format version and names it', () => {
-    const bytes = bytesOf(new MvccStore());
+    const bytes = snapshotBytes(new MvccStore());
     bytes[8] = 2;
     expect(() => new MvccStore().restore([bytes])).toThrow('version 2 is not supported');
   });
@@ -166,16 +181,16 @@ it('resumes watchers from their next revision after a restore', () => {
   const follower = new MvccStore();
   for (const store of [leader, follower]) store.put(put('a', 'v2'));
   const { watcher, lines } = watch(follower, {});
-  const later = watch(follower, { startRevision: 9 });
+  const futureWatch = watch(follower, { startRevision: 9 });
   for (const value of ['v3', 'v4']) leader.put(put('a', value));
 
-  follower.restore(snapshotOf(leader));
-  const reading = watcher.read(1000);
+  follower.restore(takeSnapshot(leader));
+  const result = watcher.read(1000);
   follower.put(put('a', 'v5'));
 
-  expect(reading).toMatchObject({ events: [{ kv: { value: 'v3' } }, { kv: { value: 'v4' } }] });
+  expect(result).toMatchObject({ events: [{ kv: { value: 'v3' } }, { kv: { value: 'v4' } }] });
   expect(lines).toEqual(['behind', '5: put a=v5']);
-  expect(later.lines).toEqual([]);
+  expect(futureWatch.lines).toEqual([]);
 });
 
 it('reports a compaction to watchers whose revisions the restored snapshot lacks', () => {
@@ -184,18 +199,22 @@ it('reports a compaction to watchers whose revisions the restored snapshot lacks
   for (const value of ['v2', 'v3', 'v4']) leader.put(put('a', value));
   leader.compact(3);
 
-  follower.restore(snapshotOf(leader));
+  follower.restore(takeSnapshot(leader));
 
   expect(watcher.read(1000)).toEqual({ kind: 'compacted', compactRevision: 3 });
 });
 
 describe('MvccStore.hash', () => {
   it('depends only on the content, not on how a member got it', () => {
-    const [store, other, restored] = [filledStore(), filledStore(), new MvccStore()];
-    while (other.continueCompaction());
-    restored.restore(snapshotOf(store));
+    const [store, compacted, restored] = [
+      createFilledStore(),
+      createFilledStore(),
+      new MvccStore(),
+    ];
+    while (compacted.continueCompaction());
+    restored.restore(takeSnapshot(store));
 
-    const hashes = [store, other, restored].map((one) => one.hash(0));
+    const hashes = [store, compacted, restored].map((candidate) => candidate.hash(0));
 
     expect(hashes[1]).toEqual(hashes[0]);
     expect(hashes[2]).toEqual(hashes[0]);
@@ -203,21 +222,21 @@ describe('MvccStore.hash', () => {
   });
 
   it('depends on the key, value and lease', () => {
-    const hashOf = (write: (store: MvccStore) => unknown): unknown => {
+    const hashAfter = (write: (store: MvccStore) => unknown): unknown => {
       const store = new MvccStore();
       store.grant(1n, 60);
       write(store);
       return store.hash(2);
     };
     const hashes = [
-      hashOf((store) => store.put(put('a', 'b'))),
-      hashOf((store) => store.put(put('a', 'c'))),
-      hashOf((store) => store.put(put('ab', ''))),
-      hashOf((store) => store.put(put('a', 'b', { lease: 1n }))),
-      hashOf((store) => store.put(put('a', 'bbbbbbb'))),
+      hashAfter((store) => store.put(put('a', 'b'))),
+      hashAfter((store) => store.put(put('a', 'c'))),
+      hashAfter((store) => store.put(put('ab', ''))),
+      hashAfter((store) => store.put(put('a', 'b', { lease: 1n }))),
+      hashAfter((store) => store.put(put('a', 'bbbbbbb'))),
     ];
 
     expect(new Set(hashes.map((hash) => JSON.stringify(hash))).size).toBe(hashes.length);
-    expect(hashOf(() => undefined)).toEqual({ ok: false, error: 'futureRevision' });
+    expect(hashAfter(() => undefined)).toEqual({ ok: false, error: 'futureRevision' });
   });
 });

@@ -12,14 +12,20 @@ import * as arbitrary from './support/arbitraries.js';
 import { range } from './support/requests.js';
 
 const lease = fc.constantFrom(7n, -8n, 9n);
-const which = fc.nat({ max: 5 });
-const onSecond = fc.boolean();
+const watcherIndex = fc.nat({ max: 5 });
+const onFollower = fc.boolean();
 const kinds = {
   put: arbitrary.put,
   deleteRange: arbitrary.deleteRange,
   txn: fc.oneof(
-    { weight: 7, arbitrary: arbitrary.txn.filter((one) => checkTxn(one, 128) === undefined) },
-    { weight: 4, arbitrary: arbitrary.shortTxn.filter((one) => checkTxn(one, 128) === undefined) },
+    {
+      weight: 7,
+      arbitrary: arbitrary.txn.filter((request) => checkTxn(request, 128) === undefined),
+    },
+    {
+      weight: 4,
+      arbitrary: arbitrary.shortTxn.filter((request) => checkTxn(request, 128) === undefined),
+    },
     { weight: 1, arbitrary: arbitrary.neighbours },
   ),
   range: arbitrary.range,
@@ -32,19 +38,22 @@ const kinds = {
   continueReads: fc.integer({ min: 1, max: 3 }),
   /** The distance from the current revision. */
   compact: fc.integer({ min: -1, max: 6 }),
-  continueCompaction: fc.record({ versionsMax: fc.integer({ min: 1, max: 5 }), onSecond }),
+  continueCompaction: fc.record({
+    versionsMax: fc.integer({ min: 1, max: 5 }),
+    onSecond: onFollower,
+  }),
   grant: lease,
   revoke: fc.array(lease, { maxLength: 2 }),
   renew: lease,
   watch: fc.record({
     options: arbitrary.watch,
     pausesAll: fc.boolean(),
-    onSecond,
+    onSecond: onFollower,
     fromOldest: fc.boolean(),
   }),
-  pause: which,
-  read: fc.record({ which, maxBytes: fc.constantFrom(1, 300, 5000) }),
-  close: which,
+  pause: watcherIndex,
+  read: fc.record({ which: watcherIndex, maxBytes: fc.constantFrom(1, 300, 5000) }),
+  close: watcherIndex,
   beginSnapshot: fc.constant(undefined),
   pullSnapshot: fc.record({ chunks: fc.nat({ max: 9 }), maxBytes: fc.constantFrom(1, 60, 500) }),
   applyOnSecond: fc.nat({ max: 9 }),
@@ -52,30 +61,33 @@ const kinds = {
 type Kinds = typeof kinds;
 type Steps = { [K in keyof Kinds]: [K, Kinds[K] extends fc.Arbitrary<infer T> ? T : never] };
 type Step = Steps[keyof Kinds];
-const of = (kind: keyof Kinds): fc.Arbitrary<Step> =>
+const stepOfKind = (kind: keyof Kinds): fc.Arbitrary<Step> =>
   (kinds[kind] as fc.Arbitrary<Step[1]>).map((request) => [kind, request] as Step);
 
-const plain = (result: Result<unknown>): unknown => (result.ok ? result.response : result.error);
+const unwrap = (result: Result<unknown>): unknown => (result.ok ? result.response : result.error);
 
 /** An incremental read in progress, and the model's result from when it started. */
-type Reading = { readonly parts: Iterator<undefined, Result<unknown>>; readonly expected: unknown };
+type PendingRead = {
+  readonly parts: Iterator<undefined, Result<unknown>>;
+  readonly expected: unknown;
+};
 
-class World {
+class Harness {
   readonly #store = new MvccStore();
   readonly #model = new NaiveStore();
-  readonly #watched: Watched[] = [];
+  readonly #watchers: Watched[] = [];
   /** All applied steps. `#applied` counts how many of them the follower has. */
   readonly #log: Step[] = [];
-  readonly #second = new MvccStore();
+  readonly #follower = new MvccStore();
   #applied = 0;
-  #readings: Reading[] = [];
+  #pendingReads: PendingRead[] = [];
   #snapshot: { pull: SnapshotInProgress; at: number; chunks: Uint8Array[] } | undefined;
 
   constructor() {
-    const everything = { key: '', rangeEnd: '\0', startRevision: 0, filters: [], prevKv: true };
+    const watchAll = { key: '', rangeEnd: '\0', startRevision: 0, filters: [], prevKv: true };
     this.run(['grant', 7n]);
-    for (const store of [this.#store, this.#second]) {
-      this.#watched.push(new Watched(store, this.#model, everything, () => undefined));
+    for (const store of [this.#store, this.#follower]) {
+      this.#watchers.push(new Watched(store, this.#model, watchAll, () => undefined));
     }
   }
 
@@ -83,13 +95,13 @@ class World {
   run([kind, request]: Step): void {
     const step: Step =
       kind === 'compact' ? [kind, this.#store.revision - request] : ([kind, request] as Step);
-    const answer = this.#answerOfModel(step);
-    const result = resultOf(this.#store, step);
+    const expected = this.#applyToModel(step);
+    const result = applyStep(this.#store, step);
     if (result !== undefined) {
-      expect(plain(result)).toEqual(answer);
+      expect(unwrap(result)).toEqual(expected);
       this.#log.push(step);
     }
-    this.#use(step);
+    this.#runAuxiliaryStep(step);
     expect(this.#store.revision).toBe(this.#model.revision);
     expect(this.#store.compactRevision).toBe(this.#model.compactRevision);
     expect(this.#store.bytes).toBe(this.#model.bytes);
@@ -98,27 +110,31 @@ class World {
   /** Checks that both members match the model at every revision, and that no watcher has missed an event. */
   check(): void {
     this.#continueReads(Infinity);
-    while (this.#snapshot !== undefined) this.#pull(100);
-    this.#applyOnSecond(Infinity);
-    for (const store of [this.#store, this.#second]) {
+    while (this.#snapshot !== undefined) this.#pullSnapshot(100);
+    this.#applyOnFollower(Infinity);
+    for (const store of [this.#store, this.#follower]) {
       for (let revision = 1; revision <= this.#model.revision; revision += 1) {
         const request = range('\0', '\0', { revision });
-        expect(plain(store.range(request))).toEqual(this.#model.range(request));
+        expect(unwrap(store.range(request))).toEqual(this.#model.range(request));
       }
-      expect(store.leases().map((one) => ({ ...one, keys: [...one.keys].sort() }))).toEqual(
-        [...this.#model.leases].map(([id, ttls]) => ({
+      expect(
+        store
+          .leases()
+          .map((storedLease) => ({ ...storedLease, keys: [...storedLease.keys].sort() })),
+      ).toEqual(
+        [...this.#model.leases].map(([id, fields]) => ({
           id,
-          ...ttls,
+          ...fields,
           keys: this.#model.keysOf(id).map(({ key }) => key),
         })),
       );
     }
-    for (const watched of this.#watched) watched.finish();
-    expect(this.#second.bytes).toBe(this.#store.bytes);
-    expect(this.#second.hash(0)).toEqual(this.#store.hash(0));
+    for (const watcher of this.#watchers) watcher.finish();
+    expect(this.#follower.bytes).toBe(this.#store.bytes);
+    expect(this.#follower.hash(0)).toEqual(this.#store.hash(0));
   }
 
-  #answerOfModel([kind, request]: Step): unknown {
+  #applyToModel([kind, request]: Step): unknown {
     const model = this.#model;
     switch (kind) {
       case 'put':
@@ -148,40 +164,40 @@ class World {
     }
   }
 
-  #use([kind, request]: Step): void {
+  #runAuxiliaryStep([kind, request]: Step): void {
     switch (kind) {
       case 'continueCompaction':
-        this.#storeOf(request).continueCompaction(request.versionsMax);
+        this.#targetStore(request).continueCompaction(request.versionsMax);
         break;
       case 'watch': {
-        const pauseAll = (): void => this.#watched.forEach((one) => one.pause());
-        const onTold = request.pausesAll ? pauseAll : () => undefined;
-        const store = this.#storeOf(request);
+        const pauseAll = (): void => this.#watchers.forEach((watcher) => watcher.pause());
+        const onEvents = request.pausesAll ? pauseAll : () => undefined;
+        const store = this.#targetStore(request);
         const oldest = Math.max(store.compactRevision, 0);
         const options = request.fromOldest
           ? { ...request.options, startRevision: oldest }
           : request.options;
-        this.#watched.push(new Watched(store, this.#model, options, onTold));
+        this.#watchers.push(new Watched(store, this.#model, options, onEvents));
         break;
       }
       case 'pause':
-        this.#watched[request]?.pause();
+        this.#watchers[request]?.pause();
         break;
       case 'read':
-        this.#watched[request.which]?.read(request.maxBytes);
+        this.#watchers[request.which]?.read(request.maxBytes);
         break;
       case 'close':
-        this.#watched[request]?.close();
+        this.#watchers[request]?.close();
         break;
       case 'beginRange':
-        this.#readings.push({
+        this.#pendingReads.push({
           parts: this.#store.rangeInParts(request.request, request.stepsMax),
           expected: this.#model.range(request.request),
         });
         this.#continueReads(1);
         break;
       case 'beginReadTxn':
-        this.#readings.push({
+        this.#pendingReads.push({
           parts: this.#store.readTxnInParts(request.request, request.stepsMax),
           expected: this.#model.txn(request.request),
         });
@@ -194,52 +210,53 @@ class World {
         this.#snapshot ??= { pull: this.#store.beginSnapshot(), at: this.#log.length, chunks: [] };
         break;
       case 'pullSnapshot':
-        for (let left = request.chunks; left > 0; left -= 1) this.#pull(request.maxBytes);
+        for (let remaining = request.chunks; remaining > 0; remaining -= 1)
+          this.#pullSnapshot(request.maxBytes);
         break;
       case 'applyOnSecond':
-        this.#applyOnSecond(request);
+        this.#applyOnFollower(request);
         break;
       default:
     }
   }
 
   #continueReads(partsMax: number): void {
-    this.#readings = this.#readings.filter(({ parts, expected }) => {
-      for (let left = partsMax; left > 0; left -= 1) {
-        const part = parts.next();
-        if (part.done !== true) continue;
-        expect(plain(part.value)).toEqual(expected);
+    this.#pendingReads = this.#pendingReads.filter(({ parts: task, expected }) => {
+      for (let remaining = partsMax; remaining > 0; remaining -= 1) {
+        const progress = task.next();
+        if (progress.done !== true) continue;
+        expect(unwrap(progress.value)).toEqual(expected);
         return false;
       }
       return true;
     });
   }
 
-  #storeOf(request: { onSecond: boolean }): MvccStore {
-    return request.onSecond ? this.#second : this.#store;
+  #targetStore(request: { onSecond: boolean }): MvccStore {
+    return request.onSecond ? this.#follower : this.#store;
   }
 
   /**
    * Writes the next chunk. A finished snapshot is restored on the follower, unless the follower is
    * already ahead of it.
    */
-  #pull(maxBytes: number): void {
-    const { pull, at, chunks } = this.#snapshot ?? {};
-    if (pull === undefined || at === undefined || chunks === undefined) return;
-    const chunk = pull.next(maxBytes);
+  #pullSnapshot(maxBytes: number): void {
+    const { pull: writer, at: logLength, chunks } = this.#snapshot ?? {};
+    if (writer === undefined || logLength === undefined || chunks === undefined) return;
+    const chunk = writer.next(maxBytes);
     if (chunk !== undefined) {
       chunks.push(chunk);
       return;
     }
     this.#snapshot = undefined;
-    if (at < this.#applied) return;
-    this.#second.restore(chunks);
-    this.#applied = at;
+    if (logLength < this.#applied) return;
+    this.#follower.restore(chunks);
+    this.#applied = logLength;
   }
 
-  #applyOnSecond(steps: number): void {
+  #applyOnFollower(steps: number): void {
     for (const step of this.#log.slice(this.#applied, this.#applied + steps)) {
-      applyInParts(this.#second, step);
+      applyInParts(this.#follower, step);
       this.#applied += 1;
     }
   }
@@ -252,7 +269,7 @@ class World {
 /** Applies a step incrementally, and checks that reads in between never see a partial revision. */
 function applyInParts(store: MvccStore, step: Step): void {
   const [kind, request] = step;
-  const parts =
+  const task =
     kind === 'deleteRange'
       ? store.deleteRangeInParts(request, 1)
       : kind === 'revoke'
@@ -260,26 +277,26 @@ function applyInParts(store: MvccStore, step: Step): void {
         : kind === 'txn'
           ? store.txnInParts(request, 1)
           : undefined;
-  if (parts === undefined) {
-    resultOf(store, step);
+  if (task === undefined) {
+    applyStep(store, step);
     return;
   }
-  const picture = (): unknown => [
+  const readState = (): unknown => [
     store.keys,
-    plain(store.range(range('\0', '\0'))),
-    plain(store.hash(0)),
+    unwrap(store.range(range('\0', '\0'))),
+    unwrap(store.hash(0)),
   ];
-  const seen = new Map([[store.revision, picture()]]);
-  for (let part = parts.next(); part.done !== true; part = parts.next()) {
-    const before = seen.get(store.revision);
-    if (before === undefined) seen.set(store.revision, picture());
-    else expect(picture()).toEqual(before);
+  const stateByRevision = new Map([[store.revision, readState()]]);
+  for (let progress = task.next(); progress.done !== true; progress = task.next()) {
+    const before = stateByRevision.get(store.revision);
+    if (before === undefined) stateByRevision.set(store.revision, readState());
+    else expect(readState()).toEqual(before);
     store.continueCompaction(2);
   }
 }
 
 /** Returns undefined for steps that are not plain requests to the store. */
-function resultOf(store: MvccStore, [kind, request]: Step): Result<unknown> | undefined {
+function applyStep(store: MvccStore, [kind, request]: Step): Result<unknown> | undefined {
   switch (kind) {
     case 'put':
       return store.put(request);
@@ -303,14 +320,21 @@ function resultOf(store: MvccStore, [kind, request]: Step): Result<unknown> | un
 }
 
 it('matches the naive model for any sequence of requests', () => {
-  const writes = [of('put'), of('put'), of('put'), of('deleteRange'), of('txn'), of('txn')];
-  const rest = (Object.keys(kinds) as (keyof Kinds)[]).map((kind) => of(kind));
-  const step = fc.oneof(...writes, ...writes, ...rest);
+  const writes = [
+    stepOfKind('put'),
+    stepOfKind('put'),
+    stepOfKind('put'),
+    stepOfKind('deleteRange'),
+    stepOfKind('txn'),
+    stepOfKind('txn'),
+  ];
+  const allKinds = (Object.keys(kinds) as (keyof Kinds)[]).map((kind) => stepOfKind(kind));
+  const step = fc.oneof(...writes, ...writes, ...allKinds);
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
-      const world = new World();
-      for (const one of steps) world.run(one);
-      world.check();
+      const harness = new Harness();
+      for (const nextStep of steps) harness.run(nextStep);
+      harness.check();
     }),
     { numRuns: Number(process.env['CORRAL_RUNS'] ?? 120) },
   );

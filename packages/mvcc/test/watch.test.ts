@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 import { deleteRange, put, txn } from './support/requests.js';
 import { textOf, watch } from './support/told.js';
 
-const readText = (reading: WatchReading): string =>
-  reading.kind === 'events' ? textOf(reading.events) : `compacted ${reading.compactRevision}`;
+const formatReadResult = (result: WatchReading): string =>
+  result.kind === 'events' ? textOf(result.events) : `compacted ${result.compactRevision}`;
 
 it('delivers a revision as one batch, in operation order', () => {
   const store = new MvccStore();
@@ -29,29 +29,29 @@ it('delivers a revision as one batch, in operation order', () => {
 
 it('shares one event array among watchers with the same options', () => {
   const store = new MvccStore();
-  const same = [watch(store, { key: 'a' }), watch(store, { key: 'a' })];
-  const single = watch(store, { key: 'a', rangeEnd: '' });
+  const identical = [watch(store, { key: 'a' }), watch(store, { key: 'a' })];
+  const keyWatch = watch(store, { key: 'a', rangeEnd: '' });
   const withPrevious = watch(store, { key: 'a', prevKv: true });
 
   store.put(put('a', 'x'));
   store.put(put('a', 'y'));
 
-  expect(same[0]?.batches[1]).toBe(same[1]?.batches[1]);
-  expect(same[0]?.batches[1]).toBe(single.batches[1]);
+  expect(identical[0]?.batches[1]).toBe(identical[1]?.batches[1]);
+  expect(identical[0]?.batches[1]).toBe(keyWatch.batches[1]);
   expect(withPrevious.batches[1]).toMatchObject([{ prevKv: { value: 'x', modRevision: 2 } }]);
-  expect(same[0]?.batches[1]).toMatchObject([{ prevKv: undefined }]);
+  expect(identical[0]?.batches[1]).toMatchObject([{ prevKv: undefined }]);
 });
 
 it('sets prevKv to the value from before the whole revision', () => {
   const store = new MvccStore();
   store.put(put('a', 'old'));
   const { batches } = watch(store, { prevKv: true });
-  const branches = [
+  const operations = [
     { requestPut: put('a', 'new') },
     { requestDeleteRange: deleteRange('a', '\0') },
   ];
 
-  store.txn(txn({ success: branches }));
+  store.txn(txn({ success: operations }));
 
   expect(batches[0]).toMatchObject([{ prevKv: { value: 'old' } }, { prevKv: { value: 'old' } }]);
 });
@@ -62,9 +62,9 @@ it('lets a watcher that starts in the past catch up and become live', () => {
   const { watcher, lines } = watch(store, { startRevision: 3 });
   const wasBehind = watcher.isBehind;
 
-  const first = readText(watcher.read(1));
+  const first = formatReadResult(watcher.read(1));
   store.put(put('a', 'v5'));
-  const second = readText(watcher.read(10_000));
+  const second = formatReadResult(watcher.read(10_000));
   store.put(put('a', 'v6'));
 
   expect([wasBehind, first, second]).toEqual([true, 'put a=v3', 'put a=v4, put a=v5']);
@@ -92,7 +92,7 @@ it('loses no events if a listener pauses all watchers during delivery', () => {
   });
 
   store.put(put('x', 'y'));
-  const texts = watchers.map((watcher) => readText(watcher.read(1000)));
+  const texts = watchers.map((watcher) => formatReadResult(watcher.read(1000)));
 
   expect(texts.filter((text) => text === 'put x=y')).toHaveLength(2);
   expect(texts.filter((text) => text === '')).toHaveLength(1);
@@ -106,9 +106,11 @@ it('can start at the compacted revision, including its deletions, but not before
   store.compact(3);
   while (store.continueCompaction());
 
-  const fromThere = watch(store, { startRevision: 3, prevKv: true }).watcher.read(1000);
+  const fromCompacted = watch(store, { startRevision: 3, prevKv: true }).watcher.read(1000);
 
-  expect(fromThere).toMatchObject({ events: [{ type: 1, kv: { key: 'a' }, prevKv: undefined }] });
+  expect(fromCompacted).toMatchObject({
+    events: [{ type: 1, kv: { key: 'a' }, prevKv: undefined }],
+  });
   expect(slow.watcher.read(1000)).toEqual({ kind: 'compacted', compactRevision: 3 });
   expect(watch(store, { startRevision: -1 }).watcher.read(1).kind).toBe('compacted');
 });
@@ -118,9 +120,9 @@ it('omits a compacted prevKv even before its memory is freed', () => {
   for (const value of ['v2', 'v3', 'v4']) store.put(put('a', value));
   store.compact(3);
 
-  const reading = watch(store, { startRevision: 3, prevKv: true }).watcher.read(1000);
+  const result = watch(store, { startRevision: 3, prevKv: true }).watcher.read(1000);
 
-  expect(reading).toMatchObject({ events: [{ prevKv: undefined }, { prevKv: { value: 'v3' } }] });
+  expect(result).toMatchObject({ events: [{ prevKv: undefined }, { prevKv: { value: 'v3' } }] });
 });
 
 it('rejects an empty range, and treats an empty key as the first key', () => {
@@ -142,31 +144,34 @@ it('lets range watchers read a very large revision incrementally without missing
   const store = new MvccStore();
   const keys = Array.from({ length: 6000 }, (_, i) => String(i).padStart(4, '0'));
   for (const key of keys) store.put(put(key, 'x'));
-  const range = watch(store, { prevKv: true });
-  const single = watch(store, { key: '0007', rangeEnd: '', prevKv: true });
-  const coming = watch(store, { startRevision: store.revision + 2 });
+  const rangeWatch = watch(store, { prevKv: true });
+  const keyWatch = watch(store, { key: '0007', rangeEnd: '', prevKv: true });
+  const future = watch(store, { startRevision: store.revision + 2 });
 
   store.deleteRange(deleteRange('0', 'z'));
-  const deletion = store.revision;
+  const deleteRevision = store.revision;
   store.put(put('0007', 'y'));
-  const parts = range.watcher.readInParts(1, 1000);
+  const task = rangeWatch.watcher.readInParts(1, 1000);
   let pauses = 0;
-  let part = parts.next();
-  for (; part.done !== true; part = parts.next()) {
+  let progress = task.next();
+  for (; progress.done !== true; progress = task.next()) {
     store.put(put('new', String(pauses)));
-    store.compact(deletion + 1);
+    store.compact(deleteRevision + 1);
     store.continueCompaction();
     pauses += 1;
   }
-  const events = part.value.kind === 'events' ? part.value.events : [];
-  const rest = readText(range.watcher.read(Infinity));
+  const events = progress.value.kind === 'events' ? progress.value.events : [];
+  const remainingText = formatReadResult(rangeWatch.watcher.read(Infinity));
 
-  expect(range.lines).toEqual(['behind']);
+  expect(rangeWatch.lines).toEqual(['behind']);
   expect(events.map(({ type, kv }) => (type === 1 ? kv.key : undefined))).toEqual(keys);
-  expect(events[0]).toMatchObject({ kv: { modRevision: deletion }, prevKv: { value: 'x' } });
+  expect(events[0]).toMatchObject({ kv: { modRevision: deleteRevision }, prevKv: { value: 'x' } });
   expect(pauses).toBeGreaterThan(5);
-  expect(rest).toMatch(/^put 0007=y, put new=0, put new=1, /);
-  expect(single.lines).toEqual([`${deletion}: delete 0007`, `${deletion + 1}: put 0007=y`]);
-  expect(single.batches[0]).toMatchObject([{ prevKv: { value: 'x' } }]);
-  expect(coming.lines[0]).toBe(`${deletion + 1}: put 0007=y`);
+  expect(remainingText).toMatch(/^put 0007=y, put new=0, put new=1, /);
+  expect(keyWatch.lines).toEqual([
+    `${deleteRevision}: delete 0007`,
+    `${deleteRevision + 1}: put 0007=y`,
+  ]);
+  expect(keyWatch.batches[0]).toMatchObject([{ prevKv: { value: 'x' } }]);
+  expect(future.lines[0]).toBe(`${deleteRevision + 1}: put 0007=y`);
 });

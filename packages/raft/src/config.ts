@@ -70,13 +70,13 @@ export const defaultConfig: Omit<RaftConfig, 'id' | 'random'> = {
 /** Throws an E_RAFT_CONFIG `RaftError` that names the invalid field. */
 export function validateConfig(config: RaftConfig): void {
   if (config.id === '') throw new RaftError('E_RAFT_CONFIG', 'id must not be empty');
-  positive('electionTicks', config.electionTicks);
-  positive('heartbeatTicks', config.heartbeatTicks);
-  positive('maxAppendBytes', config.maxAppendBytes);
-  positive('maxInflightMessages', config.maxInflightMessages);
-  positive('maxInflightBytes', config.maxInflightBytes);
-  positive('maxUncommittedBytes', config.maxUncommittedBytes);
-  positive('maxCommittedBytes', config.maxCommittedBytes);
+  checkPositive('electionTicks', config.electionTicks);
+  checkPositive('heartbeatTicks', config.heartbeatTicks);
+  checkPositive('maxAppendBytes', config.maxAppendBytes);
+  checkPositive('maxInflightMessages', config.maxInflightMessages);
+  checkPositive('maxInflightBytes', config.maxInflightBytes);
+  checkPositive('maxUncommittedBytes', config.maxUncommittedBytes);
+  checkPositive('maxCommittedBytes', config.maxCommittedBytes);
   if (config.electionTicks <= config.heartbeatTicks) {
     throw new RaftError(
       'E_RAFT_CONFIG',
@@ -85,7 +85,7 @@ export function validateConfig(config: RaftConfig): void {
   }
 }
 
-function positive(name: string, value: number): void {
+function checkPositive(name: string, value: number): void {
   if (Number.isFinite(value) && value >= 1) return;
   throw new RaftError('E_RAFT_CONFIG', `${name} must be at least 1, not ${value}`);
 }

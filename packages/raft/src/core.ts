@@ -24,7 +24,7 @@ const noData = new Uint8Array(0);
  * A fast election in progress. One starts when the leader's process is known to be gone, or when
  * connectivity returns after a failed pre-vote.
  */
-export type QuickRound = {
+export type FastElection = {
   attemptsLeft: number;
   readonly rank: number;
   /** The leader whose process is gone. Undefined if restored connectivity triggered the election. */
@@ -54,7 +54,7 @@ export class Core {
   electionTimeout = 0;
   votes = new Map<NodeId, boolean>();
   electionRound: ElectionRound = { preVote: false, transfer: false };
-  quick: QuickRound | undefined = undefined;
+  quick: FastElection | undefined = undefined;
   wakeToken = 0;
   /**
    * The term in which this member, as the only voter, has voted for itself and is waiting for the
@@ -121,7 +121,7 @@ export class Core {
     this.learners = new Set(snapshot?.learners ?? []);
     for (let i = this.applied + 1; i <= this.commit; i += 1) {
       const change = this.log.at(i)?.change;
-      if (change !== undefined) this.#changeMembers(change, i);
+      if (change !== undefined) this.#applyMembershipChange(change, i);
     }
     this.resetElectionTimer();
   }
@@ -248,7 +248,7 @@ export class Core {
       const entry = this.log.at(i);
       if (this.role === 'leader') this.uncommittedBytes -= entryBytes(entry);
       if (entry?.change !== undefined) {
-        this.#changeMembers(entry.change, i);
+        this.#applyMembershipChange(entry.change, i);
         this.unsavedChanges.push(i);
       }
     }
@@ -267,13 +267,13 @@ export class Core {
    */
   sendAfterSave(message: Message): void {
     const last = this.outboxAfterSave.at(-1);
-    const replaces =
+    const canMerge =
       message.kind === 'appendReply' &&
       message.accepted &&
       last?.kind === 'appendReply' &&
       last.accepted &&
       last.term === message.term;
-    if (!replaces) this.outboxAfterSave.push(message);
+    if (!canMerge) this.outboxAfterSave.push(message);
     else if (message.index > last.index) this.outboxAfterSave.splice(-1, 1, message);
   }
 
@@ -284,8 +284,8 @@ export class Core {
    * voters and wait forever for the other.
    */
   sayFarewell(to: NodeId, match: Index): void {
-    const removal = this.farewells.get(to);
-    if (removal === undefined || match < removal || to === this.id) return;
+    const removalIndex = this.farewells.get(to);
+    if (removalIndex === undefined || match < removalIndex || to === this.id) return;
     this.farewells.delete(to);
     const commit = Math.min(this.commit, match);
     const { id: from, term } = this;
@@ -308,16 +308,16 @@ export class Core {
     this.votes = new Map();
   }
 
-  #changeMembers({ kind, node }: MembershipChange, index: Index): void {
-    const leads = this.role === 'leader';
+  #applyMembershipChange({ kind, node }: MembershipChange, index: Index): void {
+    const isLeader = this.role === 'leader';
     if (kind === 'add' || (kind === 'addLearner' && !this.voters.has(node))) {
       if (kind === 'add') this.learners.delete(node);
       (kind === 'add' ? this.voters : this.learners).add(node);
-      if (leads && !this.progress.has(node)) this.addProgress(node);
+      if (isLeader && !this.progress.has(node)) this.addProgress(node);
     } else if (kind === 'remove') {
       this.voters.delete(node);
       this.learners.delete(node);
-      if (!leads) return;
+      if (!isLeader) return;
       this.farewells.set(node, index);
       this.sayFarewell(node, this.progress.get(node)?.match ?? 0);
       this.progress.delete(node);

@@ -6,14 +6,14 @@ import type { NodeId, TimeoutNow, VoteReply, VoteRequest } from './messages.js';
 import { tallyVotes } from './quorum.js';
 
 /** Delay before an unsuccessful fast election is retried. */
-const quickRetryMs = 20;
+const fastElectionRetryMs = 20;
 
 /**
  * Starts an election. A pre-vote round comes first, unless PreVote is disabled or this is a
  * leadership transfer.
  */
 export function campaign(core: Core, transfer = false): void {
-  if (!core.isVoter || core.role === 'leader' || waitsForOwnDisk(core)) return;
+  if (!core.isVoter || core.role === 'leader' || isAwaitingSoloVoteSave(core)) return;
   if (core.config.preVote && !transfer) {
     core.becomePreCandidate();
     requestVotes(core, { preVote: true, transfer: false });
@@ -38,20 +38,20 @@ export function onVoteRequest(core: Core, message: VoteRequest): void {
   // During a fast election, reject pre-votes while this member is a candidate or has voted for one.
   // Otherwise a vote request delayed by the sender's disk could depose the winner right after the
   // election.
-  const isDecided =
+  const isVoteInProgress =
     core.quick !== undefined && (core.role === 'candidate' || core.quick.awaitsWinner);
-  const free =
+  const canVote =
     core.vote === message.from ||
     (core.vote === undefined && core.leader === undefined) ||
-    (message.preVote && message.term > core.term && !isDecided);
-  const granted = free && core.log.isUpToDate(message.lastIndex, message.lastTerm);
+    (message.preVote && message.term > core.term && !isVoteInProgress);
+  const granted = canVote && core.log.isUpToDate(message.lastIndex, message.lastTerm);
   if (granted && !message.preVote) {
     core.vote = message.from;
     core.resetElectionTimer();
     // Give the candidate time to win before retrying the fast election.
     if (core.quick !== undefined) {
       core.quick.awaitsWinner = true;
-      requestQuickWake(core, quickRetryMs);
+      scheduleFastElection(core, fastElectionRetryMs);
     }
   }
   replyToVote(core, message, granted);
@@ -74,8 +74,8 @@ export function replyToVote(core: Core, message: VoteRequest, granted: boolean):
 }
 
 export function onVoteReply(core: Core, message: VoteReply): void {
-  const expected = message.preVote ? 'preCandidate' : 'candidate';
-  if (core.role !== expected) return;
+  const expectedRole = message.preVote ? 'preCandidate' : 'candidate';
+  if (core.role !== expectedRole) return;
   // Ignore a stale grant from an earlier pre-vote round, whose term has already been reached.
   if (message.preVote && message.granted && message.term !== core.term + 1) return;
   if (!core.votes.has(message.from)) core.votes.set(message.from, message.granted);
@@ -95,7 +95,7 @@ export function onTimeoutNow(core: Core, message: TimeoutNow): void {
 export function leaderLost(core: Core, leader: NodeId): void {
   if (core.leader !== leader || core.role === 'leader' || core.config.quickAttempts === 0) return;
   core.leader = undefined;
-  if (core.isVoter) hurry(core, leader);
+  if (core.isVoter) startFastElection(core, leader);
 }
 
 /**
@@ -104,34 +104,39 @@ export function leaderLost(core: Core, leader: NodeId): void {
  * connectivity returns to all members at once.
  */
 export function onReachable(core: Core, node: NodeId): void {
-  const askedInVain = core.role === 'preCandidate' && core.electionElapsed > 0;
-  if (!askedInVain || core.config.quickAttempts === 0) askForVote(core, node);
-  else if (core.quick === undefined && core.voters.has(node)) hurry(core, undefined);
+  const isPreVoteStalled = core.role === 'preCandidate' && core.electionElapsed > 0;
+  if (!isPreVoteStalled || core.config.quickAttempts === 0) sendVoteRequest(core, node);
+  else if (core.quick === undefined && core.voters.has(node)) startFastElection(core, undefined);
 }
 
-function hurry(core: Core, lost: NodeId | undefined): void {
-  const others = [...core.voters].filter((voter) => voter !== lost).sort();
-  const rank = Math.max(0, others.indexOf(core.id));
-  core.quick = { attemptsLeft: core.config.quickAttempts, rank, lost, awaitsWinner: false };
-  requestQuickWake(core, 0);
+function startFastElection(core: Core, lostLeader: NodeId | undefined): void {
+  const remainingVoters = [...core.voters].filter((voter) => voter !== lostLeader).sort();
+  const rank = Math.max(0, remainingVoters.indexOf(core.id));
+  core.quick = {
+    attemptsLeft: core.config.quickAttempts,
+    rank,
+    lost: lostLeader,
+    awaitsWinner: false,
+  };
+  scheduleFastElection(core, 0);
 }
 
 /** Starts the next attempt of a fast election when its timer fires. */
 export function onWake(core: Core, token: number): void {
-  const { quick } = core;
-  if (token !== core.wakeToken || quick === undefined) return;
-  if (quick.attemptsLeft <= 0) {
+  const { quick: fastElection } = core;
+  if (token !== core.wakeToken || fastElection === undefined) return;
+  if (fastElection.attemptsLeft <= 0) {
     core.quick = undefined;
     return;
   }
-  quick.attemptsLeft -= 1;
-  quick.awaitsWinner = false;
-  requestQuickWake(core, quickRetryMs);
+  fastElection.attemptsLeft -= 1;
+  fastElection.awaitsWinner = false;
+  scheduleFastElection(core, fastElectionRetryMs);
   // Do not restart a real election, because its votes may only be waiting for a disk write.
   if (core.role !== 'candidate') campaign(core);
 }
 
-function requestQuickWake(core: Core, extraMs: number): void {
+function scheduleFastElection(core: Core, extraMs: number): void {
   const { quickRankMs, quickJitterMs, random } = core.config;
   const rank = core.quick?.rank ?? 0;
   core.requestWake(extraMs + rank * quickRankMs + random.next() * quickJitterMs);
@@ -140,11 +145,11 @@ function requestQuickWake(core: Core, extraMs: number): void {
 function requestVotes(core: Core, round: ElectionRound): void {
   core.votes.set(core.id, true);
   core.electionRound = round;
-  for (const voter of core.voters) askForVote(core, voter);
+  for (const voter of core.voters) sendVoteRequest(core, voter);
 }
 
 /** Sends a vote request to a voter that has not replied yet (5.1: servers retry). */
-function askForVote(core: Core, to: NodeId): void {
+function sendVoteRequest(core: Core, to: NodeId): void {
   const { electionRound: round, log, role, votes, voters } = core;
   if (role !== 'candidate' && role !== 'preCandidate') return;
   if (!voters.has(to) || votes.has(to)) return;
@@ -165,19 +170,22 @@ function askForVote(core: Core, to: NodeId): void {
  * A single voter only has to persist its own vote. Starting another term would only make it wait
  * for the disk again.
  */
-function waitsForOwnDisk(core: Core): boolean {
+function isAwaitingSoloVoteSave(core: Core): boolean {
   return core.role === 'candidate' && core.soloElection === core.term;
 }
 
 function countVotes(core: Core): void {
-  const { quick, voters, votes } = core;
+  const { quick: fastElection, voters, votes } = core;
   // After one rejection, count the lost leader's missing vote as a rejection too. Otherwise two
   // candidates in the same term would block each other. Until then, the lost leader may come back
   // and grant its vote.
-  const isRefused = [...votes.values()].includes(false);
-  const lost = isRefused ? quick?.lost : undefined;
-  const isGone = lost !== undefined && !votes.has(lost);
-  const result = tallyVotes(voters, isGone ? new Map([...votes, [lost, false]]) : votes);
+  const hasRejection = [...votes.values()].includes(false);
+  const lostLeader = hasRejection ? fastElection?.lost : undefined;
+  const assumeRejection = lostLeader !== undefined && !votes.has(lostLeader);
+  const result = tallyVotes(
+    voters,
+    assumeRejection ? new Map([...votes, [lostLeader, false]]) : votes,
+  );
   if (result === 'open') return;
   if (result === 'lost') {
     core.becomeFollower(core.term, undefined);

@@ -7,25 +7,35 @@ export function onAppend(core: Core, message: Append): void {
   const { prevIndex, prevTerm, entries, commit } = message;
   if (prevIndex < core.commit) {
     // The message is stale. The log is already known to match the leader's up to the commit index.
-    reply(core, message.from, { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 });
+    sendAppendReply(core, message.from, {
+      accepted: true,
+      index: core.commit,
+      hintIndex: 0,
+      hintTerm: 0,
+    });
     return;
   }
   if (core.log.term(prevIndex) !== prevTerm) {
     const hintIndex = core.log.lastIndexWithTermAtMost(prevIndex, prevTerm);
     const hintTerm = core.log.term(hintIndex) ?? 0;
-    reply(core, message.from, { accepted: false, index: prevIndex, hintIndex, hintTerm });
+    sendAppendReply(core, message.from, { accepted: false, index: prevIndex, hintIndex, hintTerm });
     return;
   }
   for (const entry of entries) {
-    const known = core.log.term(entry.index);
-    if (known === entry.term) continue;
+    const existingTerm = core.log.term(entry.index);
+    if (existingTerm === entry.term) continue;
     // Truncate only on a real conflict. A delayed message with fewer entries must not shorten the log.
-    if (known !== undefined) core.log.truncateFrom(entry.index, core.commit);
+    if (existingTerm !== undefined) core.log.truncateFrom(entry.index, core.commit);
     core.log.push(entry);
   }
   const lastVerified = prevIndex + entries.length;
   core.advanceCommit(Math.min(commit, lastVerified));
-  reply(core, message.from, { accepted: true, index: lastVerified, hintIndex: 0, hintTerm: 0 });
+  sendAppendReply(core, message.from, {
+    accepted: true,
+    index: lastVerified,
+    hintIndex: 0,
+    hintTerm: 0,
+  });
 }
 
 export function onHeartbeat(core: Core, message: Heartbeat): void {
@@ -37,9 +47,9 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
   );
   // A heartbeat that only advances the commit index needs no reply, as long as the leader hears
   // from this member once per tick.
-  const isNotice = message.commit > core.commit && message.readRound === 0;
+  const isCommitOnly = message.commit > core.commit && message.readRound === 0;
   core.advanceCommit(message.commit);
-  if (isNotice && core.hasReplied && core.config.commitDelayMs > 0) return;
+  if (isCommitOnly && core.hasReplied && core.config.commitDelayMs > 0) return;
   core.sendAfterSave({
     kind: 'heartbeatReply',
     from: core.id,
@@ -52,16 +62,16 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
 /** Decides whether to install a snapshot whose data the host has already received. */
 export function onSnapshot(core: Core, message: InstallSnapshot): void {
   const { meta } = message;
-  const known = { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 };
+  const ack = { accepted: true, index: core.commit, hintIndex: 0, hintTerm: 0 };
   if (meta.index <= core.commit) {
-    reply(core, message.from, known);
+    sendAppendReply(core, message.from, ack);
     return;
   }
   if (core.log.term(meta.index) === meta.term) {
     // The log already contains the snapshot's last entry. Keep the log and only advance the commit
     // index.
     core.advanceCommit(meta.index);
-    reply(core, message.from, { ...known, index: meta.index });
+    sendAppendReply(core, message.from, { ...ack, index: meta.index });
     return;
   }
   core.log.restore(meta);
@@ -71,14 +81,14 @@ export function onSnapshot(core: Core, message: InstallSnapshot): void {
   core.learners = new Set(meta.learners ?? []);
   core.unsavedChanges = [];
   core.snapshotToInstall = meta;
-  reply(core, message.from, { ...known, index: meta.index });
+  sendAppendReply(core, message.from, { ...ack, index: meta.index });
 }
 
-function reply(
+function sendAppendReply(
   core: Core,
   to: AppendReply['to'],
-  answer: Pick<AppendReply, 'accepted' | 'index' | 'hintIndex' | 'hintTerm'>,
+  fields: Pick<AppendReply, 'accepted' | 'index' | 'hintIndex' | 'hintTerm'>,
 ): void {
   core.hasReplied = true;
-  core.sendAfterSave({ kind: 'appendReply', from: core.id, to, term: core.term, ...answer });
+  core.sendAfterSave({ kind: 'appendReply', from: core.id, to, term: core.term, ...fields });
 }

@@ -14,11 +14,11 @@ import type { Progress } from './progress.js';
 import { majorityIndex, majorityOf } from './quorum.js';
 import type { Proposed, Refusal } from './ready.js';
 
-export function propose(core: Core, data: Uint8Array, askedBy?: NodeId): Proposed | Refusal {
-  const refusal = cannotPropose(core, data.length);
-  if (refusal !== undefined) return refuse(core, refusal);
+export function propose(core: Core, data: Uint8Array, requester?: NodeId): Proposed | Refusal {
+  const reason = checkProposal(core, data.length);
+  if (reason !== undefined) return reject(core, reason);
   const { index, term } = core.append('command', data, undefined);
-  if (askedBy !== undefined) noteWaiting(core, askedBy, index);
+  if (requester !== undefined) markClientWaiting(core, requester, index);
   return { ok: true, index, term };
 }
 
@@ -29,33 +29,34 @@ export function propose(core: Core, data: Uint8Array, askedBy?: NodeId): Propose
  * append a change, with majorities that do not overlap.
  */
 export function proposeMembership(core: Core, change: MembershipChange): Proposed | Refusal {
-  const refusal = cannotPropose(core, 64 + change.context.length);
-  if (refusal !== undefined) return refuse(core, refusal);
-  if (core.pendingChange !== undefined) return refuse(core, 'change-pending');
-  if (core.log.term(core.commit) !== core.term) return refuse(core, 'no-entry-in-term');
-  const votes = core.voters.has(change.node);
-  const adds = change.kind === 'add' || change.kind === 'addLearner';
-  if (adds && votes) return refuse(core, 'already-a-voter');
-  if (change.kind === 'remove' && votes && isAlone(core)) return refuse(core, 'last-voter');
+  const reason = checkProposal(core, 64 + change.context.length);
+  if (reason !== undefined) return reject(core, reason);
+  if (core.pendingChange !== undefined) return reject(core, 'change-pending');
+  if (core.log.term(core.commit) !== core.term) return reject(core, 'no-entry-in-term');
+  const isVoter = core.voters.has(change.node);
+  const isAddition = change.kind === 'add' || change.kind === 'addLearner';
+  if (isAddition && isVoter) return reject(core, 'already-a-voter');
+  if (change.kind === 'remove' && isVoter && isSoleVoter(core)) return reject(core, 'last-voter');
   const { index, term } = core.append('membership', new Uint8Array(0), change);
   core.pendingChange = index;
   // Send the commit to all members without delay, because a client that changes the membership
   // usually reads it next, from any member.
-  for (const node of core.progress.keys()) noteWaiting(core, node, index);
+  for (const node of core.progress.keys()) markClientWaiting(core, node, index);
   return { ok: true, index, term };
 }
 
 export function requestRead(
   core: Core,
   id: number,
-  askedBy?: NodeId,
+  requester?: NodeId,
 ): { readonly ok: true } | Refusal {
-  if (core.role !== 'leader' || core.leaving) return refuse(core, 'not-leader');
+  if (core.role !== 'leader' || core.leaving) return reject(core, 'not-leader');
   // The commit index may be stale until an entry of the current term is committed (6.4).
   if (core.log.term(core.commit) !== core.term) core.reads.addEarly(id);
-  else if (isConfirmedBy(core, askedBy)) core.confirmedReads.push({ id, index: core.commit });
+  else if (isConfirmedByRequester(core, requester))
+    core.confirmedReads.push({ id, index: core.commit });
   else core.reads.add(id);
-  if (askedBy !== undefined) noteWaiting(core, askedBy, core.commit);
+  if (requester !== undefined) markClientWaiting(core, requester, core.commit);
   core.broadcastDue = true;
   return { ok: true };
 }
@@ -65,15 +66,15 @@ export function requestRead(
  * itself proves this for the requester, which treated this member as its leader, and the leader
  * knows its own term. If the two form a majority, no round is needed.
  */
-function isConfirmedBy(core: Core, asker: NodeId | undefined): boolean {
-  if (asker === undefined || core.config.askerConfirms !== true) return false;
-  return isMajority(core, new Set([core.id, asker]));
+function isConfirmedByRequester(core: Core, requester: NodeId | undefined): boolean {
+  if (requester === undefined || core.config.askerConfirms !== true) return false;
+  return isMajority(core, new Set([core.id, requester]));
 }
 
 export function transferLeadership(core: Core, to: NodeId): { readonly ok: true } | Refusal {
-  if (core.role !== 'leader') return refuse(core, 'not-leader');
+  if (core.role !== 'leader') return reject(core, 'not-leader');
   const progress = core.progress.get(to);
-  if (progress === undefined || !core.voters.has(to)) return refuse(core, 'not-a-voter');
+  if (progress === undefined || !core.voters.has(to)) return reject(core, 'not-a-voter');
   core.transferee = to;
   core.transferElapsed = 0;
   if (progress.match === core.log.lastIndex) sendTimeoutNow(core, to);
@@ -131,7 +132,7 @@ export function onAppendReply(core: Core, message: AppendReply): void {
     return;
   }
   if (progress.accepted(message.index)) maybeCommit(core);
-  if (hasNewsFor(core, progress)) core.broadcastDue = true;
+  if (needsUpdate(core, progress)) core.broadcastDue = true;
   if (core.transferee === message.from && progress.match === core.log.lastIndex) {
     sendTimeoutNow(core, message.from);
   }
@@ -181,7 +182,7 @@ export function maybeCommit(core: Core): void {
 export function broadcast(core: Core): void {
   core.broadcastDue = false;
   // If the last other voter was just removed, no member is left to confirm the outstanding read rounds.
-  if (isAlone(core)) core.confirmedReads.push(...core.reads.confirmAll(core.commit));
+  if (isSoleVoter(core)) core.confirmedReads.push(...core.reads.confirmAll(core.commit));
   else if (core.reads.hasWaiting) openReadRound(core);
   for (const [to, progress] of core.progress) replicate(core, to, progress);
   if (core.leaving && core.leavingRound === undefined) core.leavingRound = openReadRound(core);
@@ -201,8 +202,8 @@ function replicate(core: Core, to: NodeId, progress: Progress): void {
   if (progress.state === 'probe' && !progress.paused) {
     sendAppend(core, to, progress, log.lastTerm, []);
   }
-  if (!lacksCommit(core, progress)) return;
-  if (isHurried(core, progress)) {
+  if (!isCommitUnsent(core, progress)) return;
+  if (isCommitUrgent(core, progress)) {
     sendHeartbeat(core, to, progress);
   } else if (core.commitNotice === undefined) {
     core.commitNotice = core.commit;
@@ -214,29 +215,30 @@ function replicate(core: Core, to: NodeId, progress: Progress): void {
  * True if something must be sent to the follower or scheduled for it. If not, its acknowledgment
  * does not need a Ready.
  */
-function hasNewsFor(core: Core, progress: Progress): boolean {
+function needsUpdate(core: Core, progress: Progress): boolean {
   if (progress.next <= core.log.lastIndex) return true;
   return (
-    lacksCommit(core, progress) && (core.commitNotice === undefined || isHurried(core, progress))
+    isCommitUnsent(core, progress) &&
+    (core.commitNotice === undefined || isCommitUrgent(core, progress))
   );
 }
 
-function lacksCommit(core: Core, progress: Progress): boolean {
+function isCommitUnsent(core: Core, progress: Progress): boolean {
   return progress.commitSent < Math.min(core.commit, progress.match);
 }
 
 /** True if the commit index must be sent now, without waiting for an append to carry it. */
-function isHurried(core: Core, progress: Progress): boolean {
+function isCommitUrgent(core: Core, progress: Progress): boolean {
   return core.config.commitDelayMs === 0 || progress.commitSent < progress.awaits;
 }
 
 /** Sends the delayed commit index to every follower that has not received it with an append in the meantime. */
 export function onWake(core: Core, token: number): void {
-  const { commitNotice } = core;
-  if (token !== core.wakeToken || commitNotice === undefined) return;
+  const { commitNotice: delayedCommitIndex } = core;
+  if (token !== core.wakeToken || delayedCommitIndex === undefined) return;
   core.commitNotice = undefined;
   for (const [to, progress] of core.progress) {
-    if (progress.commitSent < Math.min(commitNotice, progress.match)) {
+    if (progress.commitSent < Math.min(delayedCommitIndex, progress.match)) {
       sendHeartbeat(core, to, progress);
     }
   }
@@ -296,12 +298,12 @@ function sendTimeoutNow(core: Core, to: NodeId): void {
 }
 
 /** Records that a client of member `node` is waiting for the entries up to `index` to be committed. */
-function noteWaiting(core: Core, node: NodeId, index: Index): void {
+function markClientWaiting(core: Core, node: NodeId, index: Index): void {
   const progress = core.progress.get(node);
   if (progress !== undefined) progress.awaits = Math.max(progress.awaits, index);
 }
 
-function cannotPropose(core: Core, bytes: number): Refusal['reason'] | undefined {
+function checkProposal(core: Core, bytes: number): Refusal['reason'] | undefined {
   if (core.role !== 'leader' || core.leaving) return 'not-leader';
   if (core.transferee !== undefined || isBeingRemoved(core)) return 'transferring';
   const { maxUncommittedBytes } = core.config;
@@ -319,11 +321,11 @@ function cannotPropose(core: Core, bytes: number): Refusal['reason'] | undefined
  * vote requests but could not become leader itself, so the cluster would deadlock.
  */
 function isBeingRemoved(core: Core): boolean {
-  return removalPending(core) === core.id;
+  return getPendingRemoval(core) === core.id;
 }
 
 /** Returns the member that the unapplied membership change removes, if any. */
-function removalPending(core: Core): NodeId | undefined {
+function getPendingRemoval(core: Core): NodeId | undefined {
   if (core.pendingChange === undefined) return undefined;
   const change = core.log.at(core.pendingChange)?.change;
   return change?.kind === 'remove' ? change.node : undefined;
@@ -331,10 +333,10 @@ function removalPending(core: Core): NodeId | undefined {
 
 export function isLeaving(core: Core, node: NodeId): boolean {
   const isMember = core.voters.has(node) || core.learners.has(node);
-  return !isMember || removalPending(core) === node;
+  return !isMember || getPendingRemoval(core) === node;
 }
 
-function refuse(core: Core, reason: Refusal['reason']): Refusal {
+function reject(core: Core, reason: Refusal['reason']): Refusal {
   return { ok: false, reason, leader: core.leader };
 }
 
@@ -353,6 +355,6 @@ function isMajority(core: Core, ids: ReadonlySet<NodeId>): boolean {
   return count >= majorityOf(core.voters.size);
 }
 
-function isAlone(core: Core): boolean {
+function isSoleVoter(core: Core): boolean {
   return core.voters.size === 1 && core.isVoter;
 }

@@ -12,7 +12,7 @@ export class Log {
   #snapshot: SnapshotMeta | undefined;
   #stableIndex: Index;
   /** The highest index that a Ready has passed to the host to persist. */
-  #handedIndex: Index;
+  #submittedIndex: Index;
   #lastSlice: { lo: Index; maxBytes: number; entries: readonly Entry[] } | undefined;
 
   constructor(snapshot: SnapshotMeta | undefined, entries: readonly Entry[]) {
@@ -29,7 +29,7 @@ export class Log {
       'the recovered log starts after what the snapshot holds',
     );
     this.#stableIndex = this.lastIndex;
-    this.#handedIndex = this.lastIndex;
+    this.#submittedIndex = this.lastIndex;
     if (snapshot !== undefined && snapshot.index > this.lastIndex) this.restore(snapshot);
   }
 
@@ -50,7 +50,7 @@ export class Log {
   }
 
   get handedIndex(): Index {
-    return this.#handedIndex;
+    return this.#submittedIndex;
   }
 
   /** The newest durable snapshot. */
@@ -75,8 +75,8 @@ export class Log {
    * the same arguments return the same array, so the host can encode it once for several followers.
    */
   slice(lo: Index, maxBytes: number): readonly Entry[] {
-    const known = this.#lastSlice;
-    if (known?.lo === lo && known.maxBytes === maxBytes) return known.entries;
+    const cached = this.#lastSlice;
+    if (cached?.lo === lo && cached.maxBytes === maxBytes) return cached.entries;
     const from = lo - this.#baseIndex - 1;
     let end = from;
     let bytes = 0;
@@ -101,14 +101,14 @@ export class Log {
     invariant(index > commit, `entry ${index} is committed and cannot be replaced`);
     this.#entries.length = index - this.#baseIndex - 1;
     this.#stableIndex = Math.min(this.#stableIndex, index - 1);
-    this.#handedIndex = Math.min(this.#handedIndex, index - 1);
+    this.#submittedIndex = Math.min(this.#submittedIndex, index - 1);
     this.#lastSlice = undefined;
   }
 
   /** Returns the entries not yet passed to the host to persist, and marks them as submitted. */
   takeUnhanded(): readonly Entry[] {
-    const entries = this.#entries.slice(this.#handedIndex - this.#baseIndex);
-    this.#handedIndex = this.lastIndex;
+    const entries = this.#entries.slice(this.#submittedIndex - this.#baseIndex);
+    this.#submittedIndex = this.lastIndex;
     return entries;
   }
 
@@ -117,7 +117,7 @@ export class Log {
    * submitted first.
    */
   markStable(index: Index): void {
-    this.#stableIndex = Math.max(this.#stableIndex, Math.min(index, this.#handedIndex));
+    this.#stableIndex = Math.max(this.#stableIndex, Math.min(index, this.#submittedIndex));
   }
 
   /** Records `meta` as the latest durable snapshot, and discards the entries that it covers before `keepFrom`. */
@@ -152,7 +152,7 @@ export class Log {
     this.#baseIndex = meta.index;
     this.#baseTerm = meta.term;
     this.#stableIndex = meta.index;
-    this.#handedIndex = meta.index;
+    this.#submittedIndex = meta.index;
     this.#lastSlice = undefined;
   }
 

@@ -3,26 +3,30 @@
 import type { Entry, Message, SnapshotMeta } from './messages.js';
 
 export function isWellFormed(message: Message): boolean {
-  if (!isCount(message.term, 1)) return false;
+  if (!isIntegerAtLeast(message.term, 1)) return false;
   switch (message.kind) {
     case 'voteRequest':
-      return isCount(message.lastIndex) && isCount(message.lastTerm);
+      return isIntegerAtLeast(message.lastIndex) && isIntegerAtLeast(message.lastTerm);
     case 'append':
       return (
-        isCount(message.prevIndex) &&
-        isCount(message.prevTerm) &&
+        isIntegerAtLeast(message.prevIndex) &&
+        isIntegerAtLeast(message.prevTerm) &&
         message.prevTerm <= message.term &&
-        isCount(message.commit) &&
-        follows(message.entries, message.prevIndex, message.prevTerm, message.term)
+        isIntegerAtLeast(message.commit) &&
+        areValidEntries(message.entries, message.prevIndex, message.prevTerm, message.term)
       );
     case 'appendReply':
-      return isCount(message.index) && isCount(message.hintIndex) && isCount(message.hintTerm);
+      return (
+        isIntegerAtLeast(message.index) &&
+        isIntegerAtLeast(message.hintIndex) &&
+        isIntegerAtLeast(message.hintTerm)
+      );
     case 'heartbeat':
-      return isCount(message.commit) && isCount(message.readRound);
+      return isIntegerAtLeast(message.commit) && isIntegerAtLeast(message.readRound);
     case 'heartbeatReply':
-      return isCount(message.readRound);
+      return isIntegerAtLeast(message.readRound);
     case 'snapshot':
-      return isSnapshot(message.meta, message.term);
+      return isValidSnapshot(message.meta, message.term);
     case 'voteReply':
     case 'timeoutNow':
       return true;
@@ -31,11 +35,16 @@ export function isWellFormed(message: Message): boolean {
   }
 }
 
-function isSnapshot({ index, term, voters }: SnapshotMeta, messageTerm: number): boolean {
-  return isCount(index, 1) && isCount(term, 1) && term <= messageTerm && voters.length > 0;
+function isValidSnapshot({ index, term, voters }: SnapshotMeta, messageTerm: number): boolean {
+  return (
+    isIntegerAtLeast(index, 1) &&
+    isIntegerAtLeast(term, 1) &&
+    term <= messageTerm &&
+    voters.length > 0
+  );
 }
 
-function follows(
+function areValidEntries(
   entries: readonly Entry[],
   prevIndex: number,
   prevTerm: number,
@@ -43,12 +52,13 @@ function follows(
 ): boolean {
   let termMin = Math.max(1, prevTerm);
   for (const [i, { index, term }] of entries.entries()) {
-    if (index !== prevIndex + 1 + i || !isCount(term, termMin) || term > messageTerm) return false;
+    if (index !== prevIndex + 1 + i || !isIntegerAtLeast(term, termMin) || term > messageTerm)
+      return false;
     termMin = term;
   }
   return true;
 }
 
-function isCount(value: number, least = 0): boolean {
-  return Number.isSafeInteger(value) && value >= least;
+function isIntegerAtLeast(value: number, min = 0): boolean {
+  return Number.isSafeInteger(value) && value >= min;
 }

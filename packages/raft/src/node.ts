@@ -5,7 +5,7 @@ import type { RaftConfig } from './config.js';
 import { Core } from './core.js';
 import * as election from './election.js';
 import { onAppend, onHeartbeat, onSnapshot } from './follower.js';
-import * as leading from './leader.js';
+import * as leadership from './leader.js';
 import { entryBytes } from './log.js';
 import type {
   Entry,
@@ -22,7 +22,7 @@ import { isWellFormed } from './message-check.js';
 import type { Proposed, Ready, Refusal, Role, SoftState, Status } from './ready.js';
 
 /** Tracks what a Ready asked the host to persist, until it is durable. */
-type Unsaved = {
+type UnsavedReady = {
   readonly number: number;
   /** The last log index in this Ready. Lowered if a later Ready overwrites some of its entries. */
   index: Index;
@@ -30,15 +30,15 @@ type Unsaved = {
   readonly term: Term;
 };
 
-const none: readonly never[] = [];
+const noMessages: readonly never[] = [];
 
 export class RaftNode {
   readonly #core: Core;
   #readyNumber = 0;
   /** Readys that are still being persisted, oldest first. */
-  #unsaved: Unsaved[] = [];
-  #soft: SoftState;
-  #hard: HardState;
+  #unsaved: UnsavedReady[] = [];
+  #softState: SoftState;
+  #hardState: HardState;
 
   /**
    * Throws a `RaftError`: E_RAFT_CONFIG for an invalid config, or E_RAFT_INVARIANT if the recovered
@@ -48,8 +48,8 @@ export class RaftNode {
     validateConfig(config);
     this.#core = new Core(config, recovered);
     const { term, vote, commit, role, leader } = this.#core;
-    this.#hard = { term, vote, commit };
-    this.#soft = { role, term, vote, leader };
+    this.#hardState = { term, vote, commit };
+    this.#softState = { role, term, vote, leader };
   }
 
   get term(): Term {
@@ -94,7 +94,7 @@ export class RaftNode {
 
   /** Advances the logical clock by one tick. */
   tick(): void {
-    if (this.#core.role === 'leader') leading.tickLeader(this.#core);
+    if (this.#core.role === 'leader') leadership.tickLeader(this.#core);
     else election.tickElection(this.#core);
   }
 
@@ -121,18 +121,18 @@ export class RaftNode {
    * Appends a command to the log. Rejected unless this member is the leader. `requester` is the
    * peer whose client is waiting for the result.
    */
-  propose(data: Uint8Array, askedBy?: NodeId): Proposed | Refusal {
-    return leading.propose(this.#core, data, askedBy);
+  propose(data: Uint8Array, requester?: NodeId): Proposed | Refusal {
+    return leadership.propose(this.#core, data, requester);
   }
 
   /** Proposes a single membership change, which takes effect when it is committed. */
   proposeMembership(change: MembershipChange): Proposed | Refusal {
-    return leading.proposeMembership(this.#core, change);
+    return leadership.proposeMembership(this.#core, change);
   }
 
   /** True if this leader's log contains a pending removal of `node`, or `node` is neither a voter nor a learner. */
   isLeaving(node: NodeId): boolean {
-    return leading.isLeaving(this.#core, node);
+    return leadership.isLeaving(this.#core, node);
   }
 
   /**
@@ -140,13 +140,13 @@ export class RaftNode {
    * `requester` is the peer that is waiting for the read. With `askerConfirms`, that peer must have
    * considered this member its leader after the read started.
    */
-  requestRead(id: number, askedBy?: NodeId): { readonly ok: true } | Refusal {
-    return leading.requestRead(this.#core, id, askedBy);
+  requestRead(id: number, requester?: NodeId): { readonly ok: true } | Refusal {
+    return leadership.requestRead(this.#core, id, requester);
   }
 
   /** Transfers leadership to `to` once it has caught up. The transfer is abandoned after one election timeout. */
   transferLeadership(to: NodeId): { readonly ok: true } | Refusal {
-    return leading.transferLeadership(this.#core, to);
+    return leadership.transferLeadership(this.#core, to);
   }
 
   /** Starts an election immediately, with a pre-vote round if PreVote is enabled. */
@@ -164,7 +164,7 @@ export class RaftNode {
 
   /** Called when the timer requested by `Ready.wake` fires. Stale tokens are ignored. */
   wake(token: number): void {
-    if (this.#core.role === 'leader') leading.onWake(this.#core, token);
+    if (this.#core.role === 'leader') leadership.onWake(this.#core, token);
     else election.onWake(this.#core, token);
   }
 
@@ -173,7 +173,7 @@ export class RaftNode {
     // The leader's first heartbeat on a new connection needs a reply, even if it only advances the
     // commit index.
     this.#core.hasReplied = false;
-    if (this.#core.role === 'leader') leading.greet(this.#core, node);
+    if (this.#core.role === 'leader') leadership.greet(this.#core, node);
     else election.onReachable(this.#core, node);
   }
 
@@ -183,8 +183,8 @@ export class RaftNode {
   }
 
   /** Reports whether a snapshot was delivered to `node`. */
-  reportSnapshot(node: NodeId, arrived: boolean): void {
-    this.#core.progress.get(node)?.snapshotEnded(arrived);
+  reportSnapshot(node: NodeId, succeeded: boolean): void {
+    this.#core.progress.get(node)?.snapshotEnded(succeeded);
   }
 
   /**
@@ -209,34 +209,36 @@ export class RaftNode {
     return (
       core.hasEffects ||
       core.broadcastDue ||
-      core.applied < this.#applicableEnd() ||
-      this.#softChanged()
+      core.applied < this.#lastApplicableIndex() ||
+      this.#hasSoftStateChanged()
     );
   }
 
   /** Returns the effects that the host must perform now. See the contract in ready.ts. */
   ready(): Ready {
     const core = this.#core;
-    if (core.broadcastDue) leading.broadcast(core);
+    if (core.broadcastDue) leadership.broadcast(core);
     this.#readyNumber += 1;
     const number = this.#readyNumber;
     const entries = core.log.takeUnhanded();
-    this.#forgetReplaced(entries[0]?.index);
+    this.#discardReplacedEntries(entries[0]?.index);
     const snapshot = core.snapshotToInstall;
-    const promised = core.term !== this.#hard.term || core.vote !== this.#hard.vote;
+    const termOrVoteChanged =
+      core.term !== this.#hardState.term || core.vote !== this.#hardState.vote;
     // Sync a committed membership change, so that a restart cannot revert to old voters that may
     // have been shut down since.
-    const changed = (core.unsavedChanges.at(-1) ?? 0) > this.#hard.commit;
-    const mustSync = entries.length > 0 || promised || snapshot !== undefined || changed;
-    const saves = mustSync || core.commit !== this.#hard.commit;
-    const hardState = saves ? this.#takeHardState() : undefined;
+    const membershipChanged = (core.unsavedChanges.at(-1) ?? 0) > this.#hardState.commit;
+    const mustSync =
+      entries.length > 0 || termOrVoteChanged || snapshot !== undefined || membershipChanged;
+    const savesHardState = mustSync || core.commit !== this.#hardState.commit;
+    const hardState = savesHardState ? this.#takeHardState() : undefined;
     if (mustSync) {
       const { commit, term } = core;
       this.#unsaved.push({ number, index: core.log.lastIndex, commit, term });
     }
-    const waits = this.#unsaved.length > 0;
-    const messages = waits ? core.outbox : [...core.outbox, ...core.outboxAfterSave];
-    const messagesAfterSave = waits ? core.outboxAfterSave : none;
+    const hasUnsaved = this.#unsaved.length > 0;
+    const messages = hasUnsaved ? core.outbox : [...core.outbox, ...core.outboxAfterSave];
+    const messagesAfterSave = hasUnsaved ? core.outboxAfterSave : noMessages;
     const ready: Ready = {
       number,
       hardState,
@@ -258,21 +260,21 @@ export class RaftNode {
   /** Reports that all Readys up to and including `number` are durable. */
   saved(number: number): void {
     const core = this.#core;
-    let marked: Unsaved | undefined;
-    while ((this.#unsaved[0]?.number ?? Infinity) <= number) marked = this.#unsaved.shift();
-    if (marked !== undefined) {
-      const { index, commit, term } = marked;
+    let lastSaved: UnsavedReady | undefined;
+    while ((this.#unsaved[0]?.number ?? Infinity) <= number) lastSaved = this.#unsaved.shift();
+    if (lastSaved !== undefined) {
+      const { index, commit, term } = lastSaved;
       core.log.markStable(index);
       core.unsavedChanges = core.unsavedChanges.filter((change) => change > commit);
       // Any state that a single voter saves in the term of its candidacy includes its own vote.
       const hasVoted = core.soloElection === term && term === core.term;
       if (hasVoted && core.role === 'candidate') core.becomeLeader();
     }
-    if (core.role === 'leader') leading.maybeCommit(core);
+    if (core.role === 'leader') leadership.maybeCommit(core);
   }
 
   status(): Status {
-    return statusOf(this.#core);
+    return buildStatus(this.#core);
   }
 
   /** Returns false if the message needs no further handling. */
@@ -289,9 +291,9 @@ export class RaftNode {
       return true;
     }
     if (message.kind === 'voteReply' && message.preVote && message.granted) return true;
-    const leads =
+    const isFromLeader =
       message.kind === 'append' || message.kind === 'heartbeat' || message.kind === 'snapshot';
-    core.becomeFollower(message.term, leads ? message.from : undefined);
+    core.becomeFollower(message.term, isFromLeader ? message.from : undefined);
     return true;
   }
 
@@ -340,10 +342,10 @@ export class RaftNode {
         else onSnapshot(core, message);
         break;
       case 'appendReply':
-        if (core.role === 'leader') leading.onAppendReply(core, message);
+        if (core.role === 'leader') leadership.onAppendReply(core, message);
         break;
       case 'heartbeatReply':
-        leading.onHeartbeatReply(core, message);
+        leadership.onHeartbeatReply(core, message);
         break;
       case 'timeoutNow':
         election.onTimeoutNow(core, message);
@@ -358,16 +360,16 @@ export class RaftNode {
    * even if an identical entry is appended again later, because it is overwritten on disk in
    * between.
    */
-  #forgetReplaced(first: Index | undefined): void {
-    if (first === undefined) return;
-    for (const unsaved of this.#unsaved) unsaved.index = Math.min(unsaved.index, first - 1);
+  #discardReplacedEntries(firstReplaced: Index | undefined): void {
+    if (firstReplaced === undefined) return;
+    for (const unsaved of this.#unsaved) unsaved.index = Math.min(unsaved.index, firstReplaced - 1);
   }
 
   /**
    * Entries can be applied once they are committed and durable. A membership change also waits
    * until its commit is durable.
    */
-  #applicableEnd(): Index {
+  #lastApplicableIndex(): Index {
     const { commit, log, unsavedChanges } = this.#core;
     return Math.min(commit, log.stableIndex, (unsavedChanges[0] ?? Infinity) - 1);
   }
@@ -375,7 +377,7 @@ export class RaftNode {
   /** Returns the next entries to apply, up to `maxCommittedBytes`. */
   #takeCommitted(): readonly Entry[] {
     const core = this.#core;
-    const end = this.#applicableEnd();
+    const end = this.#lastApplicableIndex();
     const committed: Entry[] = [];
     let bytes = 0;
     while (core.applied < end) {
@@ -392,26 +394,28 @@ export class RaftNode {
 
   #takeHardState(): HardState {
     const { term, vote, commit } = this.#core;
-    this.#hard = { term, vote, commit };
-    return this.#hard;
+    this.#hardState = { term, vote, commit };
+    return this.#hardState;
   }
 
-  #softChanged(): boolean {
+  #hasSoftStateChanged(): boolean {
     const { role, term, vote, leader } = this.#core;
-    const soft = this.#soft;
+    const soft = this.#softState;
     return role !== soft.role || term !== soft.term || vote !== soft.vote || leader !== soft.leader;
   }
 
   #takeSoftState(): SoftState | undefined {
-    if (!this.#softChanged()) return undefined;
+    if (!this.#hasSoftStateChanged()) return undefined;
     const { role, term, vote, leader } = this.#core;
-    this.#soft = { role, term, vote, leader };
-    return this.#soft;
+    this.#softState = { role, term, vote, leader };
+    return this.#softState;
   }
 }
 
-function statusOf(core: Core): Status {
-  const progress = [...core.progress].map(([id, one]) => [id, one.status()] as const);
+function buildStatus(core: Core): Status {
+  const progress = [...core.progress].map(
+    ([id, peerProgress]) => [id, peerProgress.status()] as const,
+  );
   return {
     id: core.id,
     role: core.role,

@@ -5,9 +5,9 @@
 import type { Index } from './messages.js';
 import type { ProgressStatus } from './ready.js';
 
-type Sent = { readonly lastIndex: Index; readonly bytes: number };
+type InflightMessage = { readonly lastIndex: Index; readonly bytes: number };
 
-export type Window = { readonly messages: number; readonly bytes: number };
+export type InflightLimits = { readonly messages: number; readonly bytes: number };
 
 export class Progress {
   /** The highest index known to be durable on the follower. */
@@ -24,13 +24,13 @@ export class Progress {
   #probeSent = false;
   /** Index of the last snapshot sent. */
   #pendingSnapshot: Index = 0;
-  #inflight: Sent[] = [];
+  #inflight: InflightMessage[] = [];
   #inflightBytes = 0;
-  readonly #window: Window;
+  readonly #limits: InflightLimits;
 
-  constructor(next: Index, window: Window) {
+  constructor(next: Index, limits: InflightLimits) {
     this.next = next;
-    this.#window = window;
+    this.#limits = limits;
   }
 
   /** True if no entries may be sent until the follower replies. */
@@ -40,8 +40,8 @@ export class Progress {
         return this.#probeSent;
       case 'replicate':
         return (
-          this.#inflight.length >= this.#window.messages ||
-          this.#inflightBytes >= this.#window.bytes
+          this.#inflight.length >= this.#limits.messages ||
+          this.#inflightBytes >= this.#limits.bytes
         );
       case 'snapshot':
         return true;
@@ -68,13 +68,13 @@ export class Progress {
 
   /** Records an acknowledgment up to `index`. Returns true if `match` advanced. */
   accepted(index: Index): boolean {
-    const news = index > this.match;
-    if (news) this.match = index;
+    const advanced = index > this.match;
+    if (advanced) this.match = index;
     this.next = Math.max(this.next, index + 1);
-    while ((this.#inflight[0]?.lastIndex ?? Infinity) <= index) this.#forgetOldest();
-    const arrived = this.state === 'snapshot' && this.match >= this.#pendingSnapshot;
-    if (this.state === 'probe' || arrived) this.#become('replicate');
-    return news;
+    while ((this.#inflight[0]?.lastIndex ?? Infinity) <= index) this.#freeOldestInflight();
+    const hasSnapshot = this.state === 'snapshot' && this.match >= this.#pendingSnapshot;
+    if (this.state === 'probe' || hasSnapshot) this.#become('replicate');
+    return advanced;
   }
 
   /** Records a rejection at `index`, with `nextProbe` as the hint. Returns false if the rejection is stale. */
@@ -91,7 +91,7 @@ export class Progress {
   heardFrom(): void {
     this.recentlyActive = true;
     this.#probeSent = false;
-    if (this.paused) this.#forgetOldest();
+    if (this.paused) this.#freeOldestInflight();
   }
 
   snapshotSent(index: Index): void {
@@ -103,10 +103,10 @@ export class Progress {
    * Records the result of a snapshot transfer. `match` advances only when the follower itself
    * acknowledges the snapshot.
    */
-  snapshotEnded(arrived: boolean): void {
+  snapshotEnded(succeeded: boolean): void {
     if (this.state !== 'snapshot') return;
     this.#become('probe');
-    if (arrived) this.next = this.#pendingSnapshot + 1;
+    if (succeeded) this.next = this.#pendingSnapshot + 1;
     // Pause until the follower replies to the snapshot or to the next heartbeat, so that a failing
     // snapshot is not retried in a tight loop.
     this.#probeSent = true;
@@ -123,7 +123,7 @@ export class Progress {
   }
 
   /** Frees the oldest in-flight message, which was either acknowledged or given up on. */
-  #forgetOldest(): void {
+  #freeOldestInflight(): void {
     this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
   }
 

@@ -12,20 +12,20 @@ export function majorityIndex(matches: readonly number[]): number {
   return sorted[majorityOf(sorted.length) - 1] ?? 0;
 }
 
-export type Tally = 'won' | 'lost' | 'open';
+export type VoteResult = 'won' | 'lost' | 'open';
 
 /** Returns the current result of an election. Votes from non-voters are ignored. */
-export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, boolean>): Tally {
+export function tallyVotes<Id>(voters: Iterable<Id>, votes: ReadonlyMap<Id, boolean>): VoteResult {
   let size = 0;
   let granted = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const voter of voters) {
     size += 1;
     const vote = votes.get(voter);
     if (vote === true) granted += 1;
-    else if (vote === false) refused += 1;
+    else if (vote === false) rejected += 1;
   }
   const needed = majorityOf(size);
   if (size > 0 && granted >= needed) return 'won';
-  return size - refused < needed ? 'lost' : 'open';
+  return size - rejected < needed ? 'lost' : 'open';
 }

@@ -13,7 +13,7 @@ type Round = {
 };
 
 export class ReadIndex {
-  #early: number[] = [];
+  #postponed: number[] = [];
   #waiting: number[] = [];
   #rounds: Round[] = [];
   #lastRound = 0;
@@ -34,7 +34,7 @@ export class ReadIndex {
   }
 
   addEarly(id: number): void {
-    this.#early.push(id);
+    this.#postponed.push(id);
   }
 
   add(id: number): void {
@@ -43,9 +43,9 @@ export class ReadIndex {
 
   /** Called once an entry of the leader's term is committed. Postponed reads can then join a round. */
   termCommitted(): void {
-    if (this.#early.length === 0) return;
-    this.#waiting.push(...this.#early);
-    this.#early = [];
+    if (this.#postponed.length === 0) return;
+    this.#waiting.push(...this.#postponed);
+    this.#postponed = [];
   }
 
   /** Starts a round for all waiting reads and returns its number. */
@@ -67,22 +67,22 @@ export class ReadIndex {
     round: number,
     isQuorum: (ids: ReadonlySet<NodeId>) => boolean,
   ): readonly ReadState[] {
-    let confirmed = -1;
-    for (const [i, open] of this.#rounds.entries()) {
-      if (open.number > round) break;
-      open.acknowledged.add(from);
-      if (isQuorum(open.acknowledged)) confirmed = i;
+    let lastConfirmed = -1;
+    for (const [i, pending] of this.#rounds.entries()) {
+      if (pending.number > round) break;
+      pending.acknowledged.add(from);
+      if (isQuorum(pending.acknowledged)) lastConfirmed = i;
     }
-    if (confirmed < 0) return [];
-    const done = this.#rounds.slice(0, confirmed + 1);
-    this.#confirmedRound = done.at(-1)?.number ?? this.#confirmedRound;
-    this.#rounds = this.#rounds.slice(confirmed + 1);
-    return done.flatMap(readsOf);
+    if (lastConfirmed < 0) return [];
+    const confirmedRounds = this.#rounds.slice(0, lastConfirmed + 1);
+    this.#confirmedRound = confirmedRounds.at(-1)?.number ?? this.#confirmedRound;
+    this.#rounds = this.#rounds.slice(lastConfirmed + 1);
+    return confirmedRounds.flatMap(toReadStates);
   }
 
   /** Confirms all outstanding and waiting reads. Used when the leader is the only voter. */
   confirmAll(commit: Index): readonly ReadState[] {
-    const reads = [...this.#rounds, { ids: this.#waiting, index: commit }].flatMap(readsOf);
+    const reads = [...this.#rounds, { ids: this.#waiting, index: commit }].flatMap(toReadStates);
     this.#rounds = [];
     this.#waiting = [];
     return reads;
@@ -90,14 +90,14 @@ export class ReadIndex {
 
   /** Fails all pending reads, because this member is no longer the leader. */
   failAll(): readonly FailedRead[] {
-    const ids = [...this.#early, ...this.#rounds.flatMap(({ ids }) => ids), ...this.#waiting];
-    this.#early = [];
+    const ids = [...this.#postponed, ...this.#rounds.flatMap(({ ids }) => ids), ...this.#waiting];
+    this.#postponed = [];
     this.#waiting = [];
     this.#rounds = [];
     return ids.map((id) => ({ id }));
   }
 }
 
-function readsOf({ ids, index }: Pick<Round, 'ids' | 'index'>): readonly ReadState[] {
+function toReadStates({ ids, index }: Pick<Round, 'ids' | 'index'>): readonly ReadState[] {
   return ids.map((id) => ({ id, index }));
 }

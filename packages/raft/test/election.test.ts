@@ -2,23 +2,23 @@
 import { describe, expect, it } from 'vitest';
 import { Bench, append, askVote, heartbeat, ofKind, settledLeader } from './support/bench.js';
 
-function lastWake(bench: Bench): number {
-  return bench.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
+function lastWakeToken(harness: Bench): number {
+  return harness.readys.findLast(({ wake }) => wake !== undefined)!.wake!.token;
 }
 
-function wake(bench: Bench): void {
-  bench.core.wake(lastWake(bench));
-  bench.settle();
+function fireWake(harness: Bench): void {
+  harness.core.wake(lastWakeToken(harness));
+  harness.settle();
 }
 
 /** Creates a follower of b that has been told that b's process is gone. */
-function left(quickAttempts: number, preVote = true): Bench {
+function createFollowerOfLostLeader(quickAttempts: number, preVote = true): Bench {
   const voters = ['a', 'b', 'c', 'd', 'e'];
-  const bench = new Bench({ term: 1, voters, config: { preVote, quickAttempts } });
-  bench.step(heartbeat('b', 1));
-  bench.core.leaderLost('b');
-  bench.settle();
-  return bench;
+  const harness = new Bench({ term: 1, voters, config: { preVote, quickAttempts } });
+  harness.step(heartbeat('b', 1));
+  harness.core.leaderLost('b');
+  harness.settle();
+  return harness;
 }
 
 it('requests pre-votes for the next term', () => {
@@ -32,81 +32,85 @@ it('requests pre-votes for the next term', () => {
 
 it("lets a learner's lease on a silent leader expire after one election timeout", () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
-  const bench = new Bench({ snapshot, config: { random: { next: () => 0 } } });
-  bench.step(heartbeat('b', 1));
-  bench.tick(15);
+  const harness = new Bench({ snapshot, config: { random: { next: () => 0 } } });
+  harness.step(heartbeat('b', 1));
+  harness.tick(15);
 
-  expect(bench.step(askVote('c', 2, [1, 1]))).toMatchObject([{ kind: 'voteReply', granted: true }]);
+  expect(harness.step(askVote('c', 2, [1, 1]))).toMatchObject([
+    { kind: 'voteReply', granted: true },
+  ]);
 });
 
 describe('fast election', () => {
   it.each([true, false])(
     'requests votes from all voters for the next term (preVote: %s)',
     (preVote) => {
-      const bench = left(10, preVote);
-      bench.core.wake(lastWake(bench));
+      const harness = createFollowerOfLostLeader(10, preVote);
+      harness.core.wake(lastWakeToken(harness));
 
-      const asked = ofKind(bench.settle(), 'voteRequest').map(({ to, term }) => `${to} ${term}`);
+      const requests = ofKind(harness.settle(), 'voteRequest').map(
+        ({ to, term }) => `${to} ${term}`,
+      );
 
-      expect(asked).toEqual(['b 2', 'c 2', 'd 2', 'e 2']);
+      expect(requests).toEqual(['b 2', 'c 2', 'd 2', 'e 2']);
     },
   );
 
   it('grants pre-votes again if the candidate that this member voted for did not win', () => {
-    const bench = left(10);
-    bench.step(askVote('c', 2, [0, 0]));
-    wake(bench);
+    const harness = createFollowerOfLostLeader(10);
+    harness.step(askVote('c', 2, [0, 0]));
+    fireWake(harness);
 
-    const sent = bench.step(askVote('d', 9, [9, 9], { preVote: true }));
+    const sent = harness.step(askVote('d', 9, [9, 9], { preVote: true }));
 
-    expect(bench.core.role).toBe('preCandidate');
+    expect(harness.core.role).toBe('preCandidate');
     expect(ofKind(sent, 'voteReply')).toMatchObject([{ to: 'd', granted: true }]);
   });
 
   it('restarts after giving up when a connection returns, but not on a stale wake-up', () => {
-    const bench = left(1);
-    wake(bench);
-    wake(bench);
-    const old = lastWake(bench);
-    wake(bench);
-    const afterOld = lastWake(bench);
-    bench.core.tick();
+    const harness = createFollowerOfLostLeader(1);
+    fireWake(harness);
+    fireWake(harness);
+    const oldToken = lastWakeToken(harness);
+    fireWake(harness);
+    const afterStaleWake = lastWakeToken(harness);
+    harness.core.tick();
 
-    bench.core.reportReachable('c');
-    bench.settle();
+    harness.core.reportReachable('c');
+    harness.settle();
 
-    expect([afterOld, lastWake(bench)]).toEqual([old, old + 1]);
+    expect([afterStaleWake, lastWakeToken(harness)]).toEqual([oldToken, oldToken + 1]);
   });
 });
 
 it('ignores a wake-up that it requested as leader after becoming a follower', () => {
-  const bench = settledLeader({ config: { commitDelayMs: 7 } });
-  bench.step(append('b', 2, [1, 1], []));
+  const harness = settledLeader({ config: { commitDelayMs: 7 } });
+  harness.step(append('b', 2, [1, 1], []));
 
-  wake(bench);
+  fireWake(harness);
 
-  expect(bench.core.status()).toMatchObject({ role: 'follower', term: 2, leader: 'b' });
+  expect(harness.core.status()).toMatchObject({ role: 'follower', term: 2, leader: 'b' });
 });
 
 it('makes a former single voter campaign after it loses contact with a new voter', () => {
-  const bench = settledLeader({ voters: ['a'] });
-  bench.proposeMembership('add', 'b');
+  const harness = settledLeader({ voters: ['a'] });
+  harness.proposeMembership('add', 'b');
 
-  bench.tick(20);
-  const { role, term } = bench.core;
-  const sent = bench.tick(20);
+  harness.tick(20);
+  const { role, term } = harness.core;
+  const sent = harness.tick(20);
 
   expect([role, term]).toEqual(['follower', 1]);
   expect(ofKind(sent, 'voteRequest')[0]).toMatchObject({ to: 'b', term: 2 });
 });
 
 it('waits a full election timeout after granting a vote', () => {
-  const bench = new Bench({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
+  const harness = new Bench({ log: [1, 1], term: 1, config: { random: { next: () => 0 } } });
   // A candidate with an outdated log gets no vote and only raises the term.
-  bench.step(askVote('c', 2, [1, 1]));
-  bench.tick(9);
+  harness.step(askVote('c', 2, [1, 1]));
+  harness.tick(9);
 
-  expect(bench.step(askVote('b', 2, [2, 1]))).toMatchObject([{ granted: true }]);
+  expect(harness.step(askVote('b', 2, [2, 1]))).toMatchObject([{ granted: true }]);
 
-  expect(bench.tickUntil(() => bench.core.role !== 'follower')).toBe(10);
+  expect(harness.tickUntil(() => harness.core.role !== 'follower')).toBe(10);
 });

@@ -5,7 +5,7 @@ import type { Message } from '../src/index.js';
 import { Bench, append, heartbeat } from './support/bench.js';
 
 /** Creates a follower with entries 1 to 5 compacted, entries 6 and 7 in its log, and commit index 6. */
-function compacted(): Bench {
+function createCompactedFollower(): Bench {
   const voters = ['a', 'b', 'c'];
   return new Bench({
     snapshot: { index: 5, term: 1, voters },
@@ -18,84 +18,86 @@ function compacted(): Bench {
 describe('an append below the commit index', () => {
   it("is acknowledged up to the commit index, not to the end of the follower's log", () => {
     // Entries 3 and 4 came from an earlier leader. The current leader may not have them.
-    const bench = new Bench({ log: [1, 1, 2, 2], term: 3, commit: 2 });
+    const harness = new Bench({ log: [1, 1, 2, 2], term: 3, commit: 2 });
 
-    const sent = bench.step(append('b', 3, [0, 0], [1]));
+    const sent = harness.step(append('b', 3, [0, 0], [1]));
 
     expect(sent).toMatchObject([{ kind: 'appendReply', to: 'b', accepted: true, index: 2 }]);
-    expect(bench.core.status()).toMatchObject({ lastIndex: 4, commit: 2 });
+    expect(harness.core.status()).toMatchObject({ lastIndex: 4, commit: 2 });
   });
 
   it('is accepted even if its entries are compacted', () => {
-    const bench = compacted();
+    const harness = createCompactedFollower();
 
-    const sent = bench.step(append('b', 3, [2, 1], [1]));
+    const sent = harness.step(append('b', 3, [2, 1], [1]));
 
     expect(sent).toMatchObject([{ accepted: true, index: 6 }]);
   });
 });
 
 describe('a snapshot from the leader', () => {
-  const install = (index: number, term: number): Message => {
+  const snapshotMessage = (index: number, term: number): Message => {
     const meta = { index, term, voters: ['a', 'b', 'c'] };
     return { kind: 'snapshot', from: 'b', to: 'a', term: 3, meta };
   };
 
   it('is ignored if its index is already compacted', () => {
-    const bench = compacted();
+    const harness = createCompactedFollower();
 
-    const sent = bench.step(install(3, 1));
+    const sent = harness.step(snapshotMessage(3, 1));
 
     expect(sent).toMatchObject([{ accepted: true, index: 6 }]);
-    expect(bench.core.status()).toMatchObject({ firstIndex: 6, lastIndex: 7, commit: 6 });
+    expect(harness.core.status()).toMatchObject({ firstIndex: 6, lastIndex: 7, commit: 6 });
   });
 
   it("keeps later entries if the log contains the snapshot's last entry", () => {
-    const bench = new Bench({ log: [1, 2, 3], term: 3 });
+    const harness = new Bench({ log: [1, 2, 3], term: 3 });
 
-    bench.step(install(2, 2));
+    harness.step(snapshotMessage(2, 2));
 
-    expect(bench.core.status()).toMatchObject({ lastIndex: 3, commit: 2 });
+    expect(harness.core.status()).toMatchObject({ lastIndex: 3, commit: 2 });
   });
 });
 
 describe('a heartbeat that advances the commit index', () => {
   /** Creates a follower that has just acknowledged entries 1 and 2. */
-  function follower(commitDelayMs = 1): Bench {
-    const bench = new Bench({ term: 1, config: { commitDelayMs } });
-    bench.step(append('b', 1, [0, 0], [1, 1]));
-    return bench;
+  function createFollower(commitDelayMs = 1): Bench {
+    const harness = new Bench({ term: 1, config: { commitDelayMs } });
+    harness.step(append('b', 1, [0, 0], [1, 1]));
+    return harness;
   }
 
   it('gets no reply right after an acknowledged append', () => {
-    const bench = follower();
+    const harness = createFollower();
 
-    expect(bench.step(heartbeat('b', 1, 1))).toEqual([]);
-    expect(bench.core.commit).toBe(1);
+    expect(harness.step(heartbeat('b', 1, 1))).toEqual([]);
+    expect(harness.core.commit).toBe(1);
   });
 
   it('gets a reply if commitDelayMs is 0', () => {
-    expect(follower(0).step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+    expect(createFollower(0).step(heartbeat('b', 1, 1))).toMatchObject([
+      { kind: 'heartbeatReply' },
+    ]);
   });
 
   it('gets a reply on a new connection, so that the leader resumes replication', () => {
-    const bench = follower();
-    bench.core.reportReachable('b');
+    const harness = createFollower();
+    harness.core.reportReachable('b');
 
-    expect(bench.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+    expect(harness.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
   it('gets a reply after a tick without one, so that a leader on a slow link still hears from the follower', () => {
-    const bench = follower();
-    bench.tick(1);
+    const harness = createFollower();
+    harness.tick(1);
 
-    expect(bench.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
+    expect(harness.step(heartbeat('b', 1, 1))).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 
   it.each([
     ['carries a read round', heartbeat('b', 1, 1, 7)],
     ['repeats the known commit index', heartbeat('b', 1, 0)],
-  ])('gets a reply if it %s', (_what, message) => {
-    expect(follower().step(message)).toMatchObject([{ kind: 'heartbeatReply' }]);
+  ])('gets a reply if it %s', (_label, message) => {
+    expect(createFollower().step(message)).toMatchObject([{ kind: 'heartbeatReply' }]);
   });
 });

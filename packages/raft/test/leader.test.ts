@@ -12,127 +12,127 @@ import {
   settledLeader,
 } from './support/bench.js';
 
-const four = ['a', 'b', 'c', 'd'];
+const fourVoters = ['a', 'b', 'c', 'd'];
 
 describe('quorum', () => {
   it('requires three of four voters to confirm a read', () => {
-    const bench = settledLeader({ voters: four });
-    bench.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
+    const harness = settledLeader({ voters: fourVoters });
+    harness.core.requestRead(1);
+    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
 
-    bench.step(heartbeatReply('b', 1, readRound));
-    const byTwo = [...bench.reads];
-    bench.step(heartbeatReply('c', 1, readRound));
+    harness.step(heartbeatReply('b', 1, readRound));
+    const readsAfterTwoVoters = [...harness.reads];
+    harness.step(heartbeatReply('c', 1, readRound));
 
-    expect([byTwo, bench.reads]).toEqual([[], [{ id: 1, index: 1 }]]);
+    expect([readsAfterTwoVoters, harness.reads]).toEqual([[], [{ id: 1, index: 1 }]]);
   });
 
   it.each([
     [['a', 'b', 'c'], ['b'], 'leader'],
-    [four, ['b'], 'follower'],
-    [four, ['b', 'c'], 'leader'],
+    [fourVoters, ['b'], 'follower'],
+    [fourVoters, ['b', 'c'], 'leader'],
   ])(
     'checks the quorum of voters %j: with replies from %j, the leader ends up as %s',
-    (voters, heard, role) => {
-      const bench = settledLeader({ voters });
+    (voters, responders, role) => {
+      const harness = settledLeader({ voters });
 
       for (let i = 0; i < 25; i += 1) {
-        bench.tick(1);
-        for (const from of heard) bench.step(heartbeatReply(from, 1, 0));
+        harness.tick(1);
+        for (const from of responders) harness.step(heartbeatReply(from, 1, 0));
       }
 
-      expect(bench.core.role).toBe(role);
+      expect(harness.core.role).toBe(role);
     },
   );
 
   it('counts append acknowledgments as activity for CheckQuorum', () => {
-    const bench = settledLeader();
+    const harness = settledLeader();
 
     for (let i = 0; i < 25; i += 1) {
-      bench.tick(1);
-      bench.acknowledge('b', 1);
+      harness.tick(1);
+      harness.acknowledge('b', 1);
     }
 
-    expect(bench.core.role).toBe('leader');
+    expect(harness.core.role).toBe('leader');
   });
 
   it('gives followers one election timeout to reply to a new leader', () => {
-    const bench = new Bench();
-    bench.lead('b');
+    const harness = new Bench();
+    harness.lead('b');
 
-    bench.tick(10);
-    const role = bench.core.role;
-    bench.tick(10);
+    harness.tick(10);
+    const role = harness.core.role;
+    harness.tick(10);
 
-    expect([role, bench.core.role]).toEqual(['leader', 'follower']);
+    expect([role, harness.core.role]).toEqual(['leader', 'follower']);
   });
 });
 
 describe('read index', () => {
   it('is the commit index at the time of the request, ignoring uncommitted entries', () => {
-    const bench = settledLeader();
-    bench.propose();
-    bench.core.requestRead(1);
-    const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
+    const harness = settledLeader();
+    harness.propose();
+    harness.core.requestRead(1);
+    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
 
-    bench.step(heartbeatReply('b', 1, readRound));
+    harness.step(heartbeatReply('b', 1, readRound));
 
-    expect(bench.reads).toEqual([{ id: 1, index: 1 }]);
+    expect(harness.reads).toEqual([{ id: 1, index: 1 }]);
   });
 
   it('does not exceed the commit index when the last other voter is removed', () => {
-    const bench = settledLeader({ voters: ['a', 'b'] });
-    bench.proposeMembership('remove', 'b');
-    bench.core.requestRead(5);
-    bench.settle();
+    const harness = settledLeader({ voters: ['a', 'b'] });
+    harness.proposeMembership('remove', 'b');
+    harness.core.requestRead(5);
+    harness.settle();
 
-    bench.acknowledge('b', 2);
+    harness.acknowledge('b', 2);
 
-    expect(bench.reads).toMatchObject([{ id: 5 }]);
-    expect(bench.reads[0]?.index).toBeLessThanOrEqual(bench.core.commit);
+    expect(harness.reads).toMatchObject([{ id: 5 }]);
+    expect(harness.reads[0]?.index).toBeLessThanOrEqual(harness.core.commit);
   });
 });
 
 describe('reads', () => {
   it('confirms a postponed read only once, however many entries commit', () => {
-    const bench = new Bench({ log: [1], commit: 1 });
-    bench.lead('b');
-    bench.core.requestRead(1);
-    bench.acknowledge('b', 2);
-    bench.propose();
-    bench.acknowledge('b', 3);
-    bench.core.requestRead(2);
-    const rounds = ofKind(bench.settle(), 'heartbeat').map(({ readRound }) => readRound);
+    const harness = new Bench({ log: [1], commit: 1 });
+    harness.lead('b');
+    harness.core.requestRead(1);
+    harness.acknowledge('b', 2);
+    harness.propose();
+    harness.acknowledge('b', 3);
+    harness.core.requestRead(2);
+    const rounds = ofKind(harness.settle(), 'heartbeat').map(({ readRound }) => readRound);
 
-    bench.step(heartbeatReply('b', 2, Math.max(...rounds)));
+    harness.step(heartbeatReply('b', 2, Math.max(...rounds)));
 
-    expect(bench.reads.map(({ id }) => id)).toEqual([1, 2]);
+    expect(harness.reads.map(({ id }) => id)).toEqual([1, 2]);
   });
 
   it('fails a read only once, even if the member becomes leader again', () => {
-    const bench = settledLeader();
-    bench.core.requestRead(1);
-    bench.settle();
-    bench.core.requestRead(2);
-    bench.step(append('b', 2, [1, 1], []));
-    bench.tick(20);
-    bench.lead('c');
+    const harness = settledLeader();
+    harness.core.requestRead(1);
+    harness.settle();
+    harness.core.requestRead(2);
+    harness.step(append('b', 2, [1, 1], []));
+    harness.tick(20);
+    harness.lead('c');
 
-    bench.step(append('b', 9, [1, 1], []));
+    harness.step(append('b', 9, [1, 1], []));
 
-    expect(bench.failedReads).toEqual([{ id: 1 }, { id: 2 }]);
+    expect(harness.failedReads).toEqual([{ id: 1 }, { id: 2 }]);
   });
 });
 
 describe('an acknowledgment', () => {
   it('is dropped if its index is past the end of the log', () => {
-    const bench = settledLeader();
-    const before = bench.core.dropped;
+    const harness = settledLeader();
+    const before = harness.core.dropped;
 
-    bench.acknowledge('b', 9);
-    const sent = ofKind(bench.propose(), 'append');
+    harness.acknowledge('b', 9);
+    const sent = ofKind(harness.propose(), 'append');
 
-    expect(bench.core.dropped).toBe(before + 1);
+    expect(harness.core.dropped).toBe(before + 1);
     expect(sent).toMatchObject([
       { to: 'b', prevIndex: 1 },
       { to: 'c', prevIndex: 1 },
@@ -140,24 +140,24 @@ describe('an acknowledgment', () => {
   });
 
   it('does not trigger a leadership transfer while the target is still lagging', () => {
-    const bench = settledLeader();
-    bench.propose();
-    bench.propose();
-    bench.core.transferLeadership('c');
+    const harness = settledLeader();
+    harness.propose();
+    harness.propose();
+    harness.core.transferLeadership('c');
 
-    const sent = bench.acknowledge('c', 2);
+    const sent = harness.acknowledge('c', 2);
 
     expect(ofKind(sent, 'timeoutNow')).toEqual([]);
   });
 
   it('resumes replication at the entry after a snapshot', () => {
     const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
-    const bench = new Bench({ snapshot, term: 2 });
-    bench.lead('b');
-    const hint = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
-    bench.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...hint });
+    const harness = new Bench({ snapshot, term: 2 });
+    harness.lead('b');
+    const rejection = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
+    harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...rejection });
 
-    const sent = bench.acknowledge('c', 5);
+    const sent = harness.acknowledge('c', 5);
 
     expect(ofKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 5, prevTerm: 2 }]);
   });
@@ -166,98 +166,102 @@ describe('an acknowledgment', () => {
 describe('limits', () => {
   it('accepts a proposal that exactly fits maxUncommittedBytes', () => {
     // Each entry counts as its data plus 16 bytes.
-    const fits = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
-    const tooLarge = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
+    const leaderWithRoom = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 10 } });
+    const leaderOneByteShort = settledLeader({ config: { maxUncommittedBytes: 16 + 10 + 9 } });
 
-    const answers = [fits, tooLarge].map(({ core }) => {
+    const results = [leaderWithRoom, leaderOneByteShort].map(({ core }) => {
       core.propose(new Uint8Array(10));
       return core.propose(new Uint8Array(10)).ok;
     });
 
-    expect(answers).toEqual([true, false]);
+    expect(results).toEqual([true, false]);
   });
 });
 
 describe('a reelected leader', () => {
   it('forgets the proposals, membership changes and transfers of its earlier term', () => {
-    const bench = settledLeader({ config: { maxUncommittedBytes: 150 } });
-    for (let i = 0; i < 3; i += 1) bench.propose();
-    bench.proposeMembership('add', 'd');
-    bench.core.transferLeadership('c');
+    const harness = settledLeader({ config: { maxUncommittedBytes: 150 } });
+    for (let i = 0; i < 3; i += 1) harness.propose();
+    harness.proposeMembership('add', 'd');
+    harness.core.transferLeadership('c');
     // Another leader overwrites the uncommitted entries.
-    bench.step(append('b', 2, [1, 1], [2], 2));
-    bench.tick(20);
-    bench.lead('c');
-    bench.acknowledge('c', 3);
+    harness.step(append('b', 2, [1, 1], [2], 2));
+    harness.tick(20);
+    harness.lead('c');
+    harness.acknowledge('c', 3);
 
-    const proposed = bench.core.propose(new Uint8Array(134));
-    bench.settle();
-    bench.acknowledge('c', 4);
-    const changed = bench.core.proposeMembership(change('add', 'd'));
+    const proposal = harness.core.propose(new Uint8Array(134));
+    harness.settle();
+    harness.acknowledge('c', 4);
+    const changeResult = harness.core.proposeMembership(change('add', 'd'));
 
-    expect([proposed, changed]).toMatchObject([{ ok: true }, { ok: true }]);
+    expect([proposal, changeResult]).toMatchObject([{ ok: true }, { ok: true }]);
   });
 });
 
 describe('a leader', () => {
   it('reports failed reads when it steps down, even with no messages to send', () => {
-    const bench = settledLeader({ log: [1, 1, 1, 1, 1] });
-    bench.core.requestRead(1);
+    const harness = settledLeader({ log: [1, 1, 1, 1, 1] });
+    harness.core.requestRead(1);
 
-    bench.tick(20);
+    harness.tick(20);
 
-    expect(bench.failedReads).toEqual([{ id: 1 }]);
-    expect([bench.core.role, bench.core.term]).toEqual(['follower', 2]);
+    expect(harness.failedReads).toEqual([{ id: 1 }]);
+    expect([harness.core.role, harness.core.term]).toEqual(['follower', 2]);
   });
 
   it('stays leader without a quorum if CheckQuorum is disabled', () => {
-    const bench = settledLeader({ config: { checkQuorum: false } });
+    const harness = settledLeader({ config: { checkQuorum: false } });
 
-    bench.tick(50);
+    harness.tick(50);
 
-    expect(bench.core.role).toBe('leader');
+    expect(harness.core.role).toBe('leader');
   });
 
   it('ignores campaign() and reports that it is lost itself', () => {
-    const bench = settledLeader();
+    const harness = settledLeader();
 
-    bench.core.leaderLost('a');
+    harness.core.leaderLost('a');
 
-    expect([bench.campaign(), bench.core.role, bench.core.leader]).toEqual([[], 'leader', 'a']);
+    expect([harness.campaign(), harness.core.role, harness.core.leader]).toEqual([
+      [],
+      'leader',
+      'a',
+    ]);
   });
 
   it('announces the commit index when its own save completes the quorum', () => {
-    const bench = settledLeader();
-    bench.core.propose(new Uint8Array(1));
-    const { number } = bench.take();
-    bench.core.step(accept('b', 1, 2));
-    bench.core.saved(number);
+    const harness = settledLeader();
+    harness.core.propose(new Uint8Array(1));
+    const { number } = harness.take();
+    harness.core.step(accept('b', 1, 2));
+    harness.core.saved(number);
 
-    const told = ofKind(bench.settle(), 'heartbeat');
+    const heartbeats = ofKind(harness.settle(), 'heartbeat');
 
-    expect(told.map(({ to, commit }) => `${to} ${commit}`)).toContain('b 2');
+    expect(heartbeats.map(({ to, commit }) => `${to} ${commit}`)).toContain('b 2');
   });
 
   it('probes at the index that the follower hints', () => {
-    const bench = new Bench({ log: [1, 1, 1, 1, 1] });
-    bench.lead('b');
-    const hint = { accepted: false, index: 5, hintIndex: 3, hintTerm: 1 } as const;
+    const harness = new Bench({ log: [1, 1, 1, 1, 1] });
+    harness.lead('b');
+    const rejection = { accepted: false, index: 5, hintIndex: 3, hintTerm: 1 } as const;
 
-    const sent = bench.step({ kind: 'appendReply', from: 'c', to: 'a', term: 2, ...hint });
+    const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 2, ...rejection });
 
     expect(ofKind(sent, 'append')).toMatchObject([{ to: 'c', prevIndex: 3 }]);
   });
 
   it('restarts the transfer timeout for a new target', () => {
-    const bench = settledLeader({ config: { checkQuorum: false } });
-    bench.propose();
-    bench.core.transferLeadership('b');
-    bench.tick(9);
+    const harness = settledLeader({ config: { checkQuorum: false } });
+    harness.propose();
+    harness.core.transferLeadership('b');
+    harness.tick(9);
 
-    bench.core.transferLeadership('c');
-    bench.tick(9);
+    harness.core.transferLeadership('c');
+    harness.tick(9);
 
-    expect(bench.core.status().transferee).toBe('c');
+    expect(harness.core.status().transferee).toBe('c');
   });
 
   it('accepts proposals and reads on behalf of an unknown member', () => {
@@ -272,11 +276,11 @@ describe('a leader', () => {
     [2 * 17 - 1, [1, 1]],
   ])('sends at most %i bytes of entries in one message', (maxAppendBytes, counts) => {
     // Each entry counts as its data plus 16 bytes.
-    const bench = settledLeader({ config: { maxAppendBytes } });
-    bench.core.propose(new Uint8Array(1));
-    bench.core.propose(new Uint8Array(1));
+    const harness = settledLeader({ config: { maxAppendBytes } });
+    harness.core.propose(new Uint8Array(1));
+    harness.core.propose(new Uint8Array(1));
 
-    const toB = ofKind(bench.settle(), 'append').filter(({ to }) => to === 'b');
+    const toB = ofKind(harness.settle(), 'append').filter(({ to }) => to === 'b');
 
     expect(toB.map(({ entries }) => entries.length)).toEqual(counts);
   });
@@ -285,9 +289,9 @@ describe('a leader', () => {
     [2 * 17, 2],
     [2 * 17 + 1, 3],
   ])('pauses at an in-flight limit of %i bytes after %i messages', (bytes, count) => {
-    const bench = settledLeader({ config: { maxInflightBytes: bytes } });
+    const harness = settledLeader({ config: { maxInflightBytes: bytes } });
 
-    const sent = Array.from({ length: 5 }, () => ofKind(bench.propose(), 'append')).flat();
+    const sent = Array.from({ length: 5 }, () => ofKind(harness.propose(), 'append')).flat();
 
     expect(sent.filter(({ to }) => to === 'b').length).toBe(count);
   });
@@ -295,18 +299,21 @@ describe('a leader', () => {
   it.each([
     [16 + 16 + 10, true],
     [16 + 16 + 9, false],
-  ])('counts inherited entries only if uncommitted (limit: %i bytes, accepted: %s)', (most, ok) => {
-    const bench = new Bench({
-      log: [1, 1, 1],
-      commit: 2,
-      config: { maxUncommittedBytes: most },
-    });
-    // No entries have been applied yet.
-    bench.core.campaign();
-    bench.core.step(grant('b', 2));
+  ])(
+    'counts inherited entries only if uncommitted (limit: %i bytes, accepted: %s)',
+    (maxBytes, ok) => {
+      const harness = new Bench({
+        log: [1, 1, 1],
+        commit: 2,
+        config: { maxUncommittedBytes: maxBytes },
+      });
+      // No entries have been applied yet.
+      harness.core.campaign();
+      harness.core.step(grant('b', 2));
 
-    expect(bench.core.propose(new Uint8Array(10)).ok).toBe(ok);
-  });
+      expect(harness.core.propose(new Uint8Array(10)).ok).toBe(ok);
+    },
+  );
 });
 
 it.each([
@@ -314,12 +321,12 @@ it.each([
   ['remove', 'a', ['b', 'c'], 6],
 ] as const)(
   'probes a live follower that is missing sent entries, after proposing %s %s',
-  (kind, node, holders, commit) => {
-    const bench = settledLeader({ voters: four, log: [1, 1, 1, 1] });
-    bench.proposeMembership(kind, node);
-    for (const from of holders) bench.acknowledge(from, 6);
+  (kind, node, ackers, commit) => {
+    const harness = settledLeader({ voters: fourVoters, log: [1, 1, 1, 1] });
+    harness.proposeMembership(kind, node);
+    for (const from of ackers) harness.acknowledge(from, 6);
 
-    const sent = bench.step(heartbeatReply('d', 2, 0));
+    const sent = harness.step(heartbeatReply('d', 2, 0));
 
     expect(sent).toMatchObject([
       { kind: 'append', to: 'd', prevIndex: 6, prevTerm: 2, entries: [], commit },
@@ -331,34 +338,33 @@ describe('a snapshot', () => {
   const snapshot = { index: 5, term: 2, voters: ['a', 'b', 'c'] };
 
   it('is not sent again when the follower acknowledges an earlier index', () => {
-    const bench = new Bench({ snapshot, term: 2 });
-    bench.lead('b');
-    const hint = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
+    const harness = new Bench({ snapshot, term: 2 });
+    harness.lead('b');
+    const rejection = { accepted: false, index: 5, hintIndex: 2, hintTerm: 1 } as const;
 
-    const sent = bench.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...hint });
-    const after = bench.acknowledge('c', 4);
+    const sent = harness.step({ kind: 'appendReply', from: 'c', to: 'a', term: 3, ...rejection });
+    const after = harness.acknowledge('c', 4);
 
     expect([sent, after]).toMatchObject([[{ kind: 'snapshot', to: 'c', meta: snapshot }], []]);
   });
 
   it('is not sent to an unreachable member until it replies again', () => {
-    const bench = settledLeader();
+    const harness = settledLeader();
     for (let i = 0; i < 20; i += 1) {
-      bench.tick(1);
-      bench.step(heartbeatReply('b', 1, 0));
+      harness.tick(1);
+      harness.step(heartbeatReply('b', 1, 0));
     }
-    bench.propose();
-    bench.acknowledge('b', 2);
-    bench.core.compact({ ...snapshot, index: 2, term: 1 }, 3);
-    bench.core.reportUnreachable('c');
+    harness.propose();
+    harness.acknowledge('b', 2);
+    harness.core.compact({ ...snapshot, index: 2, term: 1 }, 3);
+    harness.core.reportUnreachable('c');
 
-    const dead = bench.propose();
-    const back = bench.step(heartbeatReply('c', 1, 0));
+    const whileDown = harness.propose();
+    const afterReturn = harness.step(heartbeatReply('c', 1, 0));
 
-    expect([dead, back].map((sent) => ofKind(sent, 'snapshot').map(({ to }) => to))).toEqual([
-      [],
-      ['c'],
-    ]);
+    expect(
+      [whileDown, afterReturn].map((sent) => ofKind(sent, 'snapshot').map(({ to }) => to)),
+    ).toEqual([[], ['c']]);
   });
 });
 
@@ -369,11 +375,11 @@ describe('isLeaving', () => {
   ] as const)(
     'is true only for non-members and members with a pending removal (%s c)',
     (kind, expected) => {
-      const bench = settledLeader();
-      bench.proposeMembership(kind, 'c');
-      bench.propose();
+      const harness = settledLeader();
+      harness.proposeMembership(kind, 'c');
+      harness.propose();
 
-      expect(['a', 'b', 'c', 'z'].map((node) => bench.core.isLeaving(node))).toEqual(expected);
+      expect(['a', 'b', 'c', 'z'].map((node) => harness.core.isLeaving(node))).toEqual(expected);
     },
   );
 });

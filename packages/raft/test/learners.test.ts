@@ -13,134 +13,137 @@ import {
 import type { BenchOptions } from './support/bench.js';
 
 /** Creates leader "a" with the given voters and learner "l". All of its entries are committed. */
-function leaderWithLearner(voters = ['a', 'b', 'c'], config: BenchOptions['config'] = {}): Bench {
+function createLeaderWithLearner(
+  voters = ['a', 'b', 'c'],
+  config: BenchOptions['config'] = {},
+): Bench {
   const snapshot = { index: 1, term: 1, voters, learners: ['l'] };
   return settledLeader({ snapshot, config });
 }
 
 describe('a leader with a learner', () => {
   it('adds a learner when the entry commits, and then replicates to it', () => {
-    const bench = new Bench({ term: 1 });
-    bench.lead('b');
-    bench.acknowledge('b', 1);
-    bench.proposeMembership('addLearner', 'l');
-    const before = [...bench.core.learners];
+    const harness = new Bench({ term: 1 });
+    harness.lead('b');
+    harness.acknowledge('b', 1);
+    harness.proposeMembership('addLearner', 'l');
+    const before = [...harness.core.learners];
 
-    const sent = bench.acknowledge('b', 2);
+    const sent = harness.acknowledge('b', 2);
 
-    expect([before, [...bench.core.learners]]).toEqual([[], ['l']]);
-    expect([...bench.core.voters]).toEqual(['a', 'b', 'c']);
+    expect([before, [...harness.core.learners]]).toEqual([[], ['l']]);
+    expect([...harness.core.voters]).toEqual(['a', 'b', 'c']);
     expect(ofKind(sent, 'append').map(({ to }) => to)).toContain('l');
   });
 
   it("does not count a learner's read request toward the quorum", () => {
-    const bench = leaderWithLearner(undefined, { askerConfirms: true });
-    bench.core.requestRead(7, 'l');
+    const harness = createLeaderWithLearner(undefined, { askerConfirms: true });
+    harness.core.requestRead(7, 'l');
 
-    bench.settle();
+    harness.settle();
 
-    expect(bench.reads).toEqual([]);
+    expect(harness.reads).toEqual([]);
   });
 
   it("does not commit on a learner's acknowledgment", () => {
-    const bench = leaderWithLearner();
-    bench.propose();
+    const harness = createLeaderWithLearner();
+    harness.propose();
 
-    bench.acknowledge('l', 3);
-    const withLearner = bench.core.commit;
-    bench.acknowledge('b', 3);
+    harness.acknowledge('l', 3);
+    const afterLearnerReply = harness.core.commit;
+    harness.acknowledge('b', 3);
 
-    expect([withLearner, bench.core.commit]).toEqual([2, 3]);
+    expect([afterLearnerReply, harness.core.commit]).toEqual([2, 3]);
   });
 
   it("does not confirm a read on a learner's heartbeat reply", () => {
-    const bench = leaderWithLearner();
-    bench.core.requestRead(7);
-    const [{ readRound } = { readRound: 0 }] = ofKind(bench.settle(), 'heartbeat');
+    const harness = createLeaderWithLearner();
+    harness.core.requestRead(7);
+    const [{ readRound } = { readRound: 0 }] = ofKind(harness.settle(), 'heartbeat');
 
-    bench.step(heartbeatReply('l', bench.core.term, readRound));
-    const withLearner = bench.reads.length;
-    bench.step(heartbeatReply('b', bench.core.term, readRound));
+    harness.step(heartbeatReply('l', harness.core.term, readRound));
+    const afterLearnerReply = harness.reads.length;
+    harness.step(heartbeatReply('b', harness.core.term, readRound));
 
-    expect([withLearner, bench.reads.length]).toEqual([0, 1]);
+    expect([afterLearnerReply, harness.reads.length]).toEqual([0, 1]);
   });
 
   it('steps down if only the learner replies', () => {
-    const bench = leaderWithLearner();
+    const harness = createLeaderWithLearner();
 
     for (let ticks = 0; ticks < 20; ticks += 1) {
-      bench.tick(1);
-      bench.step(heartbeatReply('l', bench.core.term, 0));
+      harness.tick(1);
+      harness.step(heartbeatReply('l', harness.core.term, 0));
     }
 
-    expect(bench.core.role).toBe('follower');
+    expect(harness.core.role).toBe('follower');
   });
 
   it('commits and reads without the learner when it is the only voter', () => {
-    const bench = leaderWithLearner(['a']);
-    bench.propose();
+    const harness = createLeaderWithLearner(['a']);
+    harness.propose();
 
-    bench.core.requestRead(7);
-    bench.settle();
+    harness.core.requestRead(7);
+    harness.settle();
 
-    expect(bench.core.commit).toBe(3);
-    expect(bench.reads).toEqual([{ id: 7, index: 3 }]);
+    expect(harness.core.commit).toBe(3);
+    expect(harness.reads).toEqual([{ id: 7, index: 3 }]);
   });
 
   it('rejects a leadership transfer to a learner', () => {
-    const bench = leaderWithLearner();
-    bench.acknowledge('l', 2);
+    const harness = createLeaderWithLearner();
+    harness.acknowledge('l', 2);
 
-    const answer = bench.core.transferLeadership('l');
+    const result = harness.core.transferLeadership('l');
 
-    expect(answer).toMatchObject({ ok: false, reason: 'not-a-voter' });
-    expect(bench.settle()).toEqual([]);
+    expect(result).toMatchObject({ ok: false, reason: 'not-a-voter' });
+    expect(harness.settle()).toEqual([]);
   });
 
   it('promotes a learner with an add change, and then counts its acknowledgments', () => {
-    const bench = leaderWithLearner(['a', 'b']);
-    bench.acknowledge('l', 2);
-    bench.proposeMembership('add', 'l');
-    bench.acknowledge('b', 3);
-    bench.propose();
+    const harness = createLeaderWithLearner(['a', 'b']);
+    harness.acknowledge('l', 2);
+    harness.proposeMembership('add', 'l');
+    harness.acknowledge('b', 3);
+    harness.propose();
 
-    bench.acknowledge('l', 4);
+    harness.acknowledge('l', 4);
 
-    expect([[...bench.core.voters], [...bench.core.learners]]).toEqual([['a', 'b', 'l'], []]);
-    expect(bench.core.commit).toBe(4);
+    expect([[...harness.core.voters], [...harness.core.learners]]).toEqual([['a', 'b', 'l'], []]);
+    expect(harness.core.commit).toBe(4);
   });
 
   it('rejects demoting a voter to a learner', () => {
-    const answer = leaderWithLearner().core.proposeMembership(change('addLearner', 'b'));
+    const result = createLeaderWithLearner().core.proposeMembership(change('addLearner', 'b'));
 
-    expect(answer).toMatchObject({ ok: false, reason: 'already-a-voter' });
+    expect(result).toMatchObject({ ok: false, reason: 'already-a-voter' });
   });
 
   it('notifies a removed learner of its removal, then stops sending to it', () => {
-    const bench = leaderWithLearner();
-    bench.proposeMembership('remove', 'l');
-    const isLeaving = bench.core.isLeaving('l');
-    bench.acknowledge('b', 3);
+    const harness = createLeaderWithLearner();
+    harness.proposeMembership('remove', 'l');
+    const isLeaving = harness.core.isLeaving('l');
+    harness.acknowledge('b', 3);
 
-    const farewell = bench.acknowledge('l', 3);
-    const later = bench.tick(5);
+    const removalNotice = harness.acknowledge('l', 3);
+    const laterMessages = harness.tick(5);
 
-    expect([isLeaving, bench.core.learners.size]).toEqual([true, 0]);
-    expect(farewell).toMatchObject([{ kind: 'heartbeat', to: 'l', commit: 3 }]);
-    expect(later.filter(({ to }) => to === 'l')).toEqual([]);
+    expect([isLeaving, harness.core.learners.size]).toEqual([true, 0]);
+    expect(removalNotice).toMatchObject([{ kind: 'heartbeat', to: 'l', commit: 3 }]);
+    expect(laterMessages.filter(({ to }) => to === 'l')).toEqual([]);
   });
 
   it('does not consider a learner to be leaving', () => {
-    expect(leaderWithLearner().core.isLeaving('l')).toBe(false);
+    expect(createLeaderWithLearner().core.isLeaving('l')).toBe(false);
   });
 
   it('passes the learners to a new member in a snapshot', () => {
     const meta = { index: 5, term: 1, voters: ['b', 'c'], learners: ['a', 'l'] };
-    const bench = new Bench({ voters: [] });
+    const harness = new Bench({ voters: [] });
 
-    bench.step({ kind: 'snapshot', from: 'b', to: 'a', term: 1, meta });
+    harness.step({ kind: 'snapshot', from: 'b', to: 'a', term: 1, meta });
 
-    expect(bench.core.status()).toMatchObject({ voters: ['b', 'c'], learners: ['a', 'l'] });
+    expect(harness.core.status()).toMatchObject({ voters: ['b', 'c'], learners: ['a', 'l'] });
   });
 });
 
@@ -148,36 +151,38 @@ describe('a learner', () => {
   const snapshot = { index: 1, term: 1, voters: ['b', 'c'], learners: ['a'] };
 
   it('does not campaign on a timeout, a lost leader or timeoutNow', () => {
-    const bench = new Bench({ snapshot, config: { preVote: true } });
-    bench.step(heartbeat('b', 1));
+    const harness = new Bench({ snapshot, config: { preVote: true } });
+    harness.step(heartbeat('b', 1));
 
-    const told = bench.step({ kind: 'timeoutNow', from: 'b', to: 'a', term: 1 });
-    bench.core.leaderLost('b');
-    const lost = bench.settle();
-    const waited = bench.tick(100);
-    bench.core.campaign();
+    const afterTimeoutNow = harness.step({ kind: 'timeoutNow', from: 'b', to: 'a', term: 1 });
+    harness.core.leaderLost('b');
+    const afterLeaderLost = harness.settle();
+    const afterTimeout = harness.tick(100);
+    harness.core.campaign();
 
-    expect([...told, ...lost, ...waited, ...bench.settle()]).toEqual([]);
-    expect(bench.readys.filter(({ wake }) => wake !== undefined)).toEqual([]);
-    expect(bench.core.term).toBe(1);
+    expect([...afterTimeoutNow, ...afterLeaderLost, ...afterTimeout, ...harness.settle()]).toEqual(
+      [],
+    );
+    expect(harness.readys.filter(({ wake }) => wake !== undefined)).toEqual([]);
+    expect(harness.core.term).toBe(1);
   });
 
   it('grants votes, because it may have been promoted without knowing', () => {
-    const bench = new Bench({ snapshot });
+    const harness = new Bench({ snapshot });
 
-    const answer = bench.step(askVote('b', 2, [1, 1]));
+    const replies = harness.step(askVote('b', 2, [1, 1]));
 
-    expect(answer).toMatchObject([{ kind: 'voteReply', to: 'b', granted: true }]);
+    expect(replies).toMatchObject([{ kind: 'voteReply', to: 'b', granted: true }]);
   });
 
   it('campaigns once its promotion is committed', () => {
-    const bench = new Bench({ snapshot });
+    const harness = new Bench({ snapshot });
     const [entry] = append('b', 1, [1, 1], [1]).entries;
     const promotion = { ...entry!, kind: 'membership', change: change('add', 'a') } as const;
-    bench.step({ ...append('b', 1, [1, 1], [], 2), entries: [promotion] });
+    harness.step({ ...append('b', 1, [1, 1], [], 2), entries: [promotion] });
 
-    const asked = bench.tick(20);
+    const sent = harness.tick(20);
 
-    expect(ofKind(asked, 'voteRequest').map(({ to }) => to)).toEqual(['b', 'c']);
+    expect(ofKind(sent, 'voteRequest').map(({ to }) => to)).toEqual(['b', 'c']);
   });
 });

@@ -34,7 +34,7 @@ type Step =
   | { readonly kind: 'take' | 'save' | 'commit' | 'restore' }
   | { readonly kind: 'compact'; readonly keep: number };
 
-const steps = fc.array(
+const stepsArbitrary = fc.array(
   fc.oneof(
     fc.record({
       kind: fc.constant('append' as const),
@@ -48,11 +48,11 @@ const steps = fc.array(
   { maxLength: 60 },
 ) as fc.Arbitrary<readonly Step[]>;
 
-function apply(log: Log, model: Model, step: Step, term: number): void {
+function applyStep(log: Log, model: Model, step: Step, term: number): void {
   const push = (): void => {
-    const next = entry(model.last + 1, term);
-    log.push(next);
-    model.entries.push(next);
+    const newEntry = entry(model.last + 1, term);
+    log.push(newEntry);
+    model.entries.push(newEntry);
   };
   switch (step.kind) {
     case 'append':
@@ -89,11 +89,11 @@ function apply(log: Log, model: Model, step: Step, term: number): void {
     }
     case 'compact': {
       const index = model.commit;
-      const known = model.term(index);
-      if (index <= model.snapshotIndex || known === undefined) return;
-      log.compact({ index, term: known, voters: ['a'] }, index - step.keep + 1);
+      const commitTerm = model.term(index);
+      if (index <= model.snapshotIndex || commitTerm === undefined) return;
+      log.compact({ index, term: commitTerm, voters: ['a'] }, index - step.keep + 1);
       model.first = Math.max(model.first, index - step.keep + 1);
-      Object.assign(model, { snapshotIndex: index, snapshotTerm: known });
+      Object.assign(model, { snapshotIndex: index, snapshotTerm: commitTerm });
       break;
     }
     default:
@@ -101,7 +101,7 @@ function apply(log: Log, model: Model, step: Step, term: number): void {
   }
 }
 
-function compare(log: Log, model: Model): void {
+function expectMatchesModel(log: Log, model: Model): void {
   expect([log.firstIndex, log.lastIndex, log.stableIndex, log.handedIndex]).toEqual([
     model.first,
     model.last,
@@ -110,26 +110,26 @@ function compare(log: Log, model: Model): void {
   ]);
   for (let index = 0; index <= model.last + 2; index += 1) {
     expect(log.term(index), `term of ${index}`).toBe(model.term(index));
-    const held = index >= model.first ? model.entries[index - 1] : undefined;
-    expect(log.at(index), `entry ${index}`).toBe(held);
+    const expectedEntry = index >= model.first ? model.entries[index - 1] : undefined;
+    expect(log.at(index), `entry ${index}`).toBe(expectedEntry);
   }
-  const held = model.entries.slice(model.first - 1);
-  expect(log.slice(model.first, Infinity)).toEqual(held);
+  const heldEntries = model.entries.slice(model.first - 1);
+  expect(log.slice(model.first, Infinity)).toEqual(heldEntries);
   // Entries without data count as 16 bytes each.
-  if (held.length > 0) expect(log.slice(model.first, 40).length).toBeLessThan(3);
+  if (heldEntries.length > 0) expect(log.slice(model.first, 40).length).toBeLessThan(3);
 }
 
 describe('Log', () => {
   it('matches a naive array model', () => {
     fc.assert(
-      fc.property(steps, (list) => {
+      fc.property(stepsArbitrary, (stepList) => {
         const log = new Log(undefined, []);
         const model = new Model();
         let term = 1;
-        for (const step of list) {
+        for (const step of stepList) {
           if (step.kind === 'replace' || (step.kind === 'append' && step.newTerm)) term += 1;
-          apply(log, model, step, term);
-          compare(log, model);
+          applyStep(log, model, step, term);
+          expectMatchesModel(log, model);
         }
       }),
       { numRuns: 1_000 },
@@ -138,16 +138,20 @@ describe('Log', () => {
 
   it('finds the last entry at or below a term, like a linear search from the end', () => {
     const terms = fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 20 });
-    const question = fc.record({ index: fc.nat(25), term: fc.nat(12) });
+    const query = fc.record({ index: fc.nat(25), term: fc.nat(12) });
     fc.assert(
-      fc.property(terms, question, (growth, { index, term }) => {
-        let at = 1;
-        const entries = growth.map((more, i) => entry(i + 1, (at += more)));
-        const found = entries.filter((one) => one.index <= index && one.term <= term).at(-1);
+      fc.property(terms, query, (termIncrements, { index, term }) => {
+        let currentTerm = 1;
+        const entries = termIncrements.map((increment, i) =>
+          entry(i + 1, (currentTerm += increment)),
+        );
+        const expected = entries
+          .filter((candidate) => candidate.index <= index && candidate.term <= term)
+          .at(-1);
 
-        const answer = new Log(undefined, entries).lastIndexWithTermAtMost(index, term);
+        const actual = new Log(undefined, entries).lastIndexWithTermAtMost(index, term);
 
-        expect(answer).toBe(found?.index ?? 0);
+        expect(actual).toBe(expected?.index ?? 0);
       }),
       { numRuns: 2_000 },
     );

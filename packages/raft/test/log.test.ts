@@ -9,8 +9,8 @@ const entries = (from: number, to: number) =>
 const snapshot = (index: number, term = 2) => ({ index, term, voters: ['a'] });
 
 /** Creates entries whose term is ten times their index, so that each is distinguishable. */
-const distinct = (from: number, to: number) =>
-  entries(from, to).map((one) => ({ ...one, term: 10 * one.index }));
+const distinctEntries = (from: number, to: number) =>
+  entries(from, to).map((logEntry) => ({ ...logEntry, term: 10 * logEntry.index }));
 const indexes = (list: readonly { readonly index: number }[]) => list.map(({ index }) => index);
 
 describe('a log recovered with a snapshot', () => {
@@ -19,8 +19,8 @@ describe('a log recovered with a snapshot', () => {
     ['only older entries', entries(1, 3), 6, 5],
     ['entries up to the snapshot', entries(1, 5), 1, 5],
     ['entries past the snapshot', entries(3, 7), 3, 7],
-  ])('has the right bounds with %s', (_, held, firstIndex, lastIndex) => {
-    const log = new Log(snapshot(5), held);
+  ])('has the right bounds with %s', (_, recovered, firstIndex, lastIndex) => {
+    const log = new Log(snapshot(5), recovered);
 
     expect([log.firstIndex, log.lastIndex]).toEqual([firstIndex, lastIndex]);
     expect(log.lastTerm).toBe(firstIndex > lastIndex ? 2 : 1);
@@ -30,30 +30,30 @@ describe('a log recovered with a snapshot', () => {
 describe('Log.term', () => {
   const none = undefined;
   const compacted = (index: number, keepFrom: number): Log => {
-    const log = new Log(undefined, distinct(1, 7));
+    const log = new Log(undefined, distinctEntries(1, 7));
     log.compact(snapshot(index, 10 * index), keepFrom);
     return log;
   };
-  const cut = (from: number): Log => {
-    const log = new Log(undefined, distinct(1, 7));
+  const truncated = (from: number): Log => {
+    const log = new Log(undefined, distinctEntries(1, 7));
     log.truncateFrom(from, 0);
     return log;
   };
-  const begun = (from: number) => new Log(snapshot(5, 50), distinct(from, 7));
+  const recoveredFrom = (from: number) => new Log(snapshot(5, 50), distinctEntries(from, 7));
 
   it.each([
     ['an empty log', () => new Log(undefined, []), [0, none, none, none, none, none, none, none]],
-    ['a complete log', () => cut(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
-    ['a truncated log', () => cut(4), [0, 10, 20, 30, none, none, none, none, none]],
+    ['a complete log', () => truncated(8), [0, 10, 20, 30, 40, 50, 60, 70, none]],
+    ['a truncated log', () => truncated(4), [0, 10, 20, 30, none, none, none, none, none]],
     // The term of the entry before the first one is unknown after recovery.
     [
       'a log that overlaps its snapshot',
-      () => begun(4),
+      () => recoveredFrom(4),
       [none, none, none, none, 40, 50, 60, 70, none],
     ],
     [
       'a log that starts after its snapshot',
-      () => begun(6),
+      () => recoveredFrom(6),
       [none, none, none, none, none, 50, 60, 70],
     ],
     // Compaction keeps the term of the entry before the first one.
@@ -73,8 +73,8 @@ describe('Log.term', () => {
       () => compacted(5, 9),
       [none, none, none, none, none, 50, 60, 70],
     ],
-  ])('returns the known terms of %s', (_, make, terms) => {
-    const log = make();
+  ])('returns the known terms of %s', (_, createLog, terms) => {
+    const log = createLog();
 
     expect(terms.map((_term, index) => log.term(index))).toEqual(terms);
   });
@@ -102,7 +102,7 @@ describe('Log.compact', () => {
   ];
 
   it.each(compactions)('$title', ({ meta, keepFrom, first, newest }) => {
-    const log = new Log(snapshot(5, 50), distinct(4, 7));
+    const log = new Log(snapshot(5, 50), distinctEntries(4, 7));
 
     log.compact(meta, keepFrom);
 
@@ -110,14 +110,14 @@ describe('Log.compact', () => {
   });
 
   it('throws for a snapshot past the end of the log', () => {
-    const log = new Log(undefined, distinct(1, 3));
+    const log = new Log(undefined, distinctEntries(1, 3));
 
     expect(() => log.compact(snapshot(5, 50), 6)).toThrow(/entry 5 is not held/);
   });
 });
 
 it('replaces the whole log and its snapshot on restore', () => {
-  const log = new Log(snapshot(1, 10), distinct(2, 9));
+  const log = new Log(snapshot(1, 10), distinctEntries(2, 9));
   log.slice(6, Infinity);
 
   log.restore(snapshot(5, 51));
@@ -128,11 +128,11 @@ it('replaces the whole log and its snapshot on restore', () => {
 
 describe('submitted and stable indexes', () => {
   /** Entries 1 to 3 are durable, 4 and 5 are submitted, and 6 and 7 are new. */
-  const inUse = (): Log => {
-    const log = new Log(snapshot(0, 0), distinct(1, 3));
-    for (const one of distinct(4, 5)) log.push(one);
+  const createPartlySavedLog = (): Log => {
+    const log = new Log(snapshot(0, 0), distinctEntries(1, 3));
+    for (const logEntry of distinctEntries(4, 5)) log.push(logEntry);
     log.takeUnhanded();
-    for (const one of distinct(6, 7)) log.push(one);
+    for (const logEntry of distinctEntries(6, 7)) log.push(logEntry);
     return log;
   };
 
@@ -141,13 +141,13 @@ describe('submitted and stable indexes', () => {
     ['all new entries', 6, 3, 5, []],
     ['submitted entries', 5, 3, 4, []],
     ['durable entries', 2, 1, 1, []],
-  ])('stays within the log after truncating %s', (_, from, stable, handed, unhanded) => {
-    const log = inUse();
+  ])('stays within the log after truncating %s', (_, from, stable, submitted, unsubmitted) => {
+    const log = createPartlySavedLog();
 
     log.truncateFrom(from, 0);
 
-    expect([log.stableIndex, log.handedIndex]).toEqual([stable, handed]);
-    expect(indexes(log.takeUnhanded())).toEqual(unhanded);
+    expect([log.stableIndex, log.handedIndex]).toEqual([stable, submitted]);
+    expect(indexes(log.takeUnhanded())).toEqual(unsubmitted);
   });
 
   it.each([
@@ -156,7 +156,7 @@ describe('submitted and stable indexes', () => {
     ['more entries than were submitted', 7, 5],
     ['entries that were already durable', 2, 3],
   ])('has the right stable index after saving %s', (_, index, stable) => {
-    const log = inUse();
+    const log = createPartlySavedLog();
 
     log.markStable(index);
 
@@ -164,7 +164,7 @@ describe('submitted and stable indexes', () => {
   });
 
   it('submits each entry only once', () => {
-    const log = inUse();
+    const log = createPartlySavedLog();
 
     expect(indexes(log.takeUnhanded())).toEqual([6, 7]);
     expect(log.takeUnhanded()).toEqual([]);
@@ -172,7 +172,7 @@ describe('submitted and stable indexes', () => {
 });
 
 it('rejects an entry that does not follow the last one', () => {
-  const log = new Log(undefined, distinct(1, 3));
+  const log = new Log(undefined, distinctEntries(1, 3));
 
   for (const index of [3, 5]) {
     expect(() => log.push(entry(index, 30))).toThrow(/does not follow the last one/);
@@ -195,14 +195,14 @@ describe('Log.slice', () => {
   });
 
   it('returns the same array until the log changes', () => {
-    const log = new Log(undefined, distinct(1, 4));
+    const log = new Log(undefined, distinctEntries(1, 4));
     const first = log.slice(2, 100);
-    const again = log.slice(2, 100);
+    const repeated = log.slice(2, 100);
     log.push(entry(5, 50));
     const longer = log.slice(2, 200);
     log.truncateFrom(4, 0);
 
-    expect(again).toBe(first);
+    expect(repeated).toBe(first);
     expect([first, longer, log.slice(2, 200)].map(indexes)).toEqual([
       [2, 3, 4],
       [2, 3, 4, 5],
@@ -219,7 +219,7 @@ describe('Log.lastIndexWithTermAtMost', () => {
     ['the index before the first entry if all terms are newer', 7, 1, 3],
     ['a compacted index unchanged', 2, 1, 2],
   ])('returns %s', (_, index, term, expected) => {
-    const log = new Log(snapshot(3, 30), distinct(4, 6));
+    const log = new Log(snapshot(3, 30), distinctEntries(4, 6));
     log.push(entry(7, 70));
 
     expect(log.lastIndexWithTermAtMost(index, term)).toBe(expected);
@@ -235,14 +235,14 @@ describe('Log.tailStart', () => {
     ['all entries if they fit', 5, 9, Infinity, 1],
     ['nothing if no entry fits', 5, 9, 10, 6],
     ['a tail that ends before the last entry', 3, 2, Infinity, 2],
-  ])('keeps %s', (_, index, most, bytes, start) => {
-    expect(new Log(undefined, entries(1, 5)).tailStart(index, most, bytes)).toBe(start);
+  ])('keeps %s', (_, index, entriesMax, bytes, start) => {
+    expect(new Log(undefined, entries(1, 5)).tailStart(index, entriesMax, bytes)).toBe(start);
   });
 });
 
 it('includes the context in the size of a membership entry', () => {
-  const added = { ...change('add', 'b'), context: new Uint8Array(10) };
-  const one = { ...entry(1, 1), kind: 'membership', change: added } as const;
+  const addChange = { ...change('add', 'b'), context: new Uint8Array(10) };
+  const logEntry = { ...entry(1, 1), kind: 'membership', change: addChange } as const;
 
-  expect(entryBytes(one)).toBe(16 + 64 + 10);
+  expect(entryBytes(logEntry)).toBe(16 + 64 + 10);
 });

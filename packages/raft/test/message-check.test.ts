@@ -16,65 +16,68 @@ type Snapshot = Extract<Message, { kind: 'snapshot' }>;
 
 const max = Number.MAX_SAFE_INTEGER;
 
-function snapshot(term: number, meta: Partial<Snapshot['meta']> = {}): Snapshot {
-  const whole = { index: 1, term: 1, voters: ['b'], ...meta };
-  return { kind: 'snapshot', from: 'b', to: 'a', term, meta: whole };
+function snapshotMessage(term: number, meta: Partial<Snapshot['meta']> = {}): Snapshot {
+  const fullMeta = { index: 1, term: 1, voters: ['b'], ...meta };
+  return { kind: 'snapshot', from: 'b', to: 'a', term, meta: fullMeta };
 }
 
-const least: readonly Message[] = [
+const minimalMessages: readonly Message[] = [
   askVote('b', 1, [0, 0]),
   grant('b', 1),
   append('b', 1, [0, 0], []),
   accept('b', 1, 0),
   heartbeat('b', 1),
   heartbeatReply('b', 1, 0),
-  snapshot(1),
+  snapshotMessage(1),
   { kind: 'timeoutNow', from: 'b', to: 'a', term: 1 },
 ];
 
 /** Returns one copy of the message per numeric field, with that field transformed, paired with the field's name. */
-function withEach(message: Message, change: (value: number) => number): [string, Message][] {
+function varyNumericFields(
+  message: Message,
+  transform: (value: number) => number,
+): [string, Message][] {
   return Object.entries(message)
     .filter((field): field is [string, number] => typeof field[1] === 'number')
-    .map(([name, value]) => [name, { ...message, [name]: change(value) }]);
+    .map(([name, value]) => [name, { ...message, [name]: transform(value) }]);
 }
 
-function accepted(messages: readonly [string, Message][]): string[] {
+function wellFormedFields(messages: readonly [string, Message][]): string[] {
   return messages.filter(([, message]) => isWellFormed(message)).map(([name]) => name);
 }
 
-describe.each(least)('$kind validation', (message) => {
-  const names = withEach(message, (value) => value).map(([name]) => name);
+describe.each(minimalMessages)('$kind validation', (message) => {
+  const names = varyNumericFields(message, (value) => value).map(([name]) => name);
 
   it('accepts the minimum of each field and rejects anything lower', () => {
     expect(isWellFormed(message)).toBe(true);
-    expect(accepted(withEach(message, (value) => value - 1))).toEqual([]);
+    expect(wellFormedFields(varyNumericFields(message, (value) => value - 1))).toEqual([]);
   });
 
   it('accepts only safe integers', () => {
-    const greatest = { ...message, term: max };
+    const maximal = { ...message, term: max };
 
-    expect(accepted(withEach(greatest, () => max))).toEqual(names);
-    expect(accepted(withEach(greatest, () => max + 1))).toEqual([]);
-    expect(accepted(withEach(greatest, () => 1.5))).toEqual([]);
-    expect(accepted(withEach(greatest, () => NaN))).toEqual([]);
+    expect(wellFormedFields(varyNumericFields(maximal, () => max))).toEqual(names);
+    expect(wellFormedFields(varyNumericFields(maximal, () => max + 1))).toEqual([]);
+    expect(wellFormedFields(varyNumericFields(maximal, () => 1.5))).toEqual([]);
+    expect(wellFormedFields(varyNumericFields(maximal, () => NaN))).toEqual([]);
   });
 });
 
 it.each([
-  [true, 'minimal values', snapshot(1)],
-  [false, 'index 0', snapshot(1, { index: 0 })],
-  [false, 'a fractional index', snapshot(1, { index: 1.5 })],
-  [false, 'term 0', snapshot(1, { term: 0 })],
-  [false, 'a fractional term', snapshot(2, { term: 1.5 })],
-  [true, 'the term of its leader', snapshot(3, { term: 3 })],
-  [false, 'a later term', snapshot(3, { term: 4 })],
-  [false, 'no voters', snapshot(1, { voters: [] })],
+  [true, 'minimal values', snapshotMessage(1)],
+  [false, 'index 0', snapshotMessage(1, { index: 0 })],
+  [false, 'a fractional index', snapshotMessage(1, { index: 1.5 })],
+  [false, 'term 0', snapshotMessage(1, { term: 0 })],
+  [false, 'a fractional term', snapshotMessage(2, { term: 1.5 })],
+  [true, 'the term of its leader', snapshotMessage(3, { term: 3 })],
+  [false, 'a later term', snapshotMessage(3, { term: 4 })],
+  [false, 'no voters', snapshotMessage(1, { voters: [] })],
 ])('isWellFormed returns %s for a snapshot with %s', (expected, _, message) => {
   expect(isWellFormed(message)).toBe(expected);
 });
 
-const afterFour = append('b', 5, [4, 3], []);
+const appendAfterIndex4 = append('b', 5, [4, 3], []);
 
 it.each([
   [true, 'terms from prevTerm up to the message term', [entry(5, 3), entry(6, 5)]],
@@ -87,13 +90,13 @@ it.each([
   [false, 'an index equal to prevIndex', [entry(4, 3)]],
   [false, 'a gap', [entry(6, 3)]],
 ])('isWellFormed returns %s for entries with %s', (expected, _, entries) => {
-  expect(isWellFormed({ ...afterFour, entries })).toBe(expected);
+  expect(isWellFormed({ ...appendAfterIndex4, entries })).toBe(expected);
 });
 
 it('rejects an append whose prevTerm exceeds its term', () => {
-  const follows = [1, 2, 3].map((prevTerm) => isWellFormed(append('b', 2, [1, prevTerm], [])));
+  const results = [1, 2, 3].map((prevTerm) => isWellFormed(append('b', 2, [1, prevTerm], [])));
 
-  expect(follows).toEqual([true, true, false]);
+  expect(results).toEqual([true, true, false]);
 });
 
 it('rejects a message of an unknown kind', () => {

@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Progress } from '../src/progress.js';
 
-const window = { messages: 3, bytes: 100 };
+const limits = { messages: 3, bytes: 100 };
 
 type Step =
   | { readonly kind: 'send' | 'accept' | 'refuse' | 'snapshot'; readonly value: number }
   | { readonly kind: 'heard' | 'unreachable' | 'arrived' | 'failed' };
 
-const steps = fc.array(
+const stepsArbitrary = fc.array(
   fc.oneof(
     fc.record({
       kind: fc.constantFrom('send' as const, 'accept' as const, 'refuse' as const, 'snapshot'),
@@ -20,7 +20,7 @@ const steps = fc.array(
   { maxLength: 80 },
 ) as fc.Arbitrary<readonly Step[]>;
 
-function apply(progress: Progress, step: Step): void {
+function applyStep(progress: Progress, step: Step): void {
   switch (step.kind) {
     case 'send':
       if (!progress.paused) progress.sent(progress.next + (step.value % 4), 10 + step.value);
@@ -54,16 +54,16 @@ function apply(progress: Progress, step: Step): void {
 describe('Progress', () => {
   it('never lowers match, keeps next above match, and respects the in-flight limit', () => {
     fc.assert(
-      fc.property(steps, (list) => {
-        const progress = new Progress(10, window);
-        for (const step of list) {
+      fc.property(stepsArbitrary, (stepList) => {
+        const progress = new Progress(10, limits);
+        for (const step of stepList) {
           const { match } = progress;
 
-          apply(progress, step);
+          applyStep(progress, step);
 
           expect(progress.match).toBeGreaterThanOrEqual(match);
           expect(progress.next).toBeGreaterThan(progress.match);
-          expect(progress.status().inflight).toBeLessThanOrEqual(window.messages);
+          expect(progress.status().inflight).toBeLessThanOrEqual(limits.messages);
         }
       }),
       { numRuns: 2_000 },
@@ -72,12 +72,12 @@ describe('Progress', () => {
 
   it('always resumes once the snapshot has finished and heartbeat replies arrive', () => {
     fc.assert(
-      fc.property(steps, (list) => {
-        const progress = new Progress(10, window);
-        for (const step of list) apply(progress, step);
+      fc.property(stepsArbitrary, (stepList) => {
+        const progress = new Progress(10, limits);
+        for (const step of stepList) applyStep(progress, step);
 
         progress.snapshotEnded(false);
-        for (let i = 0; i < window.messages; i += 1) progress.heardFrom();
+        for (let i = 0; i < limits.messages; i += 1) progress.heardFrom();
 
         expect(progress.paused).toBe(false);
       }),
@@ -86,18 +86,18 @@ describe('Progress', () => {
   });
 
   it('frees only the messages that an acknowledgment covers', () => {
-    const progress = new Progress(1, window);
+    const progress = new Progress(1, limits);
     progress.accepted(0);
     for (const last of [1, 2, 3]) progress.sent(last, 10);
-    const full = progress.paused;
+    const wasPaused = progress.paused;
 
     progress.accepted(2);
 
-    expect([full, progress.paused, progress.status().inflight]).toEqual([true, false, 1]);
+    expect([wasPaused, progress.paused, progress.status().inflight]).toEqual([true, false, 1]);
   });
 
   it('ignores a stale rejection', () => {
-    const progress = new Progress(5, window);
+    const progress = new Progress(5, limits);
     progress.accepted(4);
     progress.sent(6, 10);
 
@@ -107,7 +107,7 @@ describe('Progress', () => {
   });
 
   it('advances match for a snapshot only when the follower acknowledges it', () => {
-    const progress = new Progress(5, window);
+    const progress = new Progress(5, limits);
     progress.snapshotSent(20);
 
     progress.snapshotEnded(true);

@@ -2,168 +2,173 @@
 import { describe, expect, it } from 'vitest';
 import { Progress } from '../src/progress.js';
 
-const window = { messages: 3, bytes: 100 };
+const limits = { messages: 3, bytes: 100 };
 
 /** The follower's position is unknown, and the leader has just sent a probe. */
-const probed = (): Progress => {
-  const progress = new Progress(8, window);
+const probing = (): Progress => {
+  const progress = new Progress(8, limits);
   progress.sent(9, 10);
   return progress;
 };
 /** The follower has entries up to 5. Entries 6 to 9 are in flight in two messages. */
-const followed = (): Progress => {
-  const progress = new Progress(8, window);
+const replicating = (): Progress => {
+  const progress = new Progress(8, limits);
   progress.accepted(5);
   progress.sent(7, 10);
   progress.sent(9, 10);
   return progress;
 };
 /** Like `replicating`, but a third message fills the window. */
-const full = (): Progress => {
-  const progress = followed();
+const windowFull = (): Progress => {
+  const progress = replicating();
   progress.sent(10, 10);
   return progress;
 };
 /** The follower has entries up to 5 and is receiving a snapshot at index 20. */
-const installing = (): Progress => {
-  const progress = followed();
+const snapshotting = (): Progress => {
+  const progress = replicating();
   progress.snapshotSent(20);
   return progress;
 };
 
-const shown = (progress: Progress) => {
+const summarize = (progress: Progress) => {
   const { state, match, next, inflight } = progress.status();
   return [state, match, next, inflight, progress.paused];
 };
 
 describe('Progress', () => {
-  const waits = true;
-  const goesOn = false;
+  const isPaused = true;
+  const notPaused = false;
 
   it.each([
-    ['probing', probed, ['probe', 0, 8, 0, waits]],
-    ['replicating', followed, ['replicate', 5, 10, 2, goesOn]],
-    ['the window is full', full, ['replicate', 5, 11, 3, waits]],
-    ['sending a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('reports its state while %s', (_, make, expected) => {
-    expect(shown(make())).toEqual(expected);
+    ['probing', probing, ['probe', 0, 8, 0, isPaused]],
+    ['replicating', replicating, ['replicate', 5, 10, 2, notPaused]],
+    ['the window is full', windowFull, ['replicate', 5, 11, 3, isPaused]],
+    ['sending a snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+  ])('reports its state while %s', (_, createProgress, expected) => {
+    expect(summarize(createProgress())).toEqual(expected);
   });
 
   it.each([
-    ['of a probe', probed, 7, true, ['replicate', 7, 8, 0, goesOn]],
-    ['of one in-flight message', followed, 7, true, ['replicate', 7, 10, 1, goesOn]],
-    ['of part of a message', followed, 6, true, ['replicate', 6, 10, 2, goesOn]],
-    ['of more than was sent', followed, 12, true, ['replicate', 12, 13, 0, goesOn]],
-    ['that is stale', followed, 3, false, ['replicate', 5, 10, 2, goesOn]],
-    ['that is a duplicate', followed, 5, false, ['replicate', 5, 10, 2, goesOn]],
-    ['of entries before the snapshot', installing, 19, true, ['snapshot', 19, 20, 0, waits]],
-    ['of the snapshot', installing, 20, true, ['replicate', 20, 21, 0, goesOn]],
-  ])('handles an acknowledgment %s', (_, make, index, news, expected) => {
-    const progress = make();
+    ['of a probe', probing, 7, true, ['replicate', 7, 8, 0, notPaused]],
+    ['of one in-flight message', replicating, 7, true, ['replicate', 7, 10, 1, notPaused]],
+    ['of part of a message', replicating, 6, true, ['replicate', 6, 10, 2, notPaused]],
+    ['of more than was sent', replicating, 12, true, ['replicate', 12, 13, 0, notPaused]],
+    ['that is stale', replicating, 3, false, ['replicate', 5, 10, 2, notPaused]],
+    ['that is a duplicate', replicating, 5, false, ['replicate', 5, 10, 2, notPaused]],
+    ['of entries before the snapshot', snapshotting, 19, true, ['snapshot', 19, 20, 0, isPaused]],
+    ['of the snapshot', snapshotting, 20, true, ['replicate', 20, 21, 0, notPaused]],
+  ])('handles an acknowledgment %s', (_, createProgress, index, advanced, expected) => {
+    const progress = createProgress();
 
-    expect(progress.accepted(index)).toBe(news);
-    expect(shown(progress)).toEqual(expected);
+    expect(progress.accepted(index)).toBe(advanced);
+    expect(summarize(progress)).toEqual(expected);
   });
 
   it.each([
-    ['of a probe, with a hint', probed, 7, 3, true, ['probe', 0, 4, 0, goesOn]],
+    ['of a probe, with a hint', probing, 7, 3, true, ['probe', 0, 4, 0, notPaused]],
     [
       'of a probe, with a hint past the rejected index',
-      probed,
+      probing,
       7,
       9,
       true,
-      ['probe', 0, 7, 0, goesOn],
+      ['probe', 0, 7, 0, notPaused],
     ],
-    ['of an older probe', probed, 6, 3, false, ['probe', 0, 8, 0, waits]],
-    ['of a pipelined append', followed, 9, 6, true, ['probe', 5, 7, 0, goesOn]],
+    ['of an older probe', probing, 6, 3, false, ['probe', 0, 8, 0, isPaused]],
+    ['of a pipelined append', replicating, 9, 6, true, ['probe', 5, 7, 0, notPaused]],
     [
       'of a pipelined append, with a hint past the rejected index',
-      followed,
+      replicating,
       7,
       9,
       true,
-      ['probe', 5, 7, 0, goesOn],
+      ['probe', 5, 7, 0, notPaused],
     ],
     [
       'of a pipelined append, with a hint below match',
-      followed,
+      replicating,
       9,
       2,
       true,
-      ['probe', 5, 6, 0, goesOn],
+      ['probe', 5, 6, 0, notPaused],
     ],
     [
       'of an index that has since been acknowledged',
-      followed,
+      replicating,
       5,
       3,
       false,
-      ['replicate', 5, 10, 2, goesOn],
+      ['replicate', 5, 10, 2, notPaused],
     ],
     [
       'of an append sent before the snapshot',
-      installing,
+      snapshotting,
       5,
       3,
       false,
-      ['snapshot', 5, 6, 0, waits],
+      ['snapshot', 5, 6, 0, isPaused],
     ],
-  ])('handles a rejection %s', (_, make, index, nextProbe, counts, expected) => {
-    const progress = make();
+  ])('handles a rejection %s', (_, createProgress, index, nextProbe, isCurrent, expected) => {
+    const progress = createProgress();
 
-    expect(progress.refused(index, nextProbe)).toBe(counts);
-    expect(shown(progress)).toEqual(expected);
+    expect(progress.refused(index, nextProbe)).toBe(isCurrent);
+    expect(summarize(progress)).toEqual(expected);
   });
 
   it.each([
-    ['allows another probe', probed, ['probe', 0, 8, 0, goesOn]],
-    ['leaves a window with free slots unchanged', followed, ['replicate', 5, 10, 2, goesOn]],
-    ['frees one slot in a full window', full, ['replicate', 5, 11, 2, goesOn]],
-    ['stays paused during a snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('%s on a heartbeat reply', (_, make, expected) => {
-    const progress = make();
+    ['allows another probe', probing, ['probe', 0, 8, 0, notPaused]],
+    ['leaves a window with free slots unchanged', replicating, ['replicate', 5, 10, 2, notPaused]],
+    ['frees one slot in a full window', windowFull, ['replicate', 5, 11, 2, notPaused]],
+    ['stays paused during a snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+  ])('%s on a heartbeat reply', (_, createProgress, expected) => {
+    const progress = createProgress();
     const before = progress.status().recentlyActive;
 
     progress.heardFrom();
 
     expect([before, progress.status().recentlyActive]).toEqual([false, true]);
-    expect(shown(progress)).toEqual(expected);
+    expect(summarize(progress)).toEqual(expected);
   });
 
   it.each([
-    ['keeps waiting for the probe reply', probed, ['probe', 0, 8, 0, waits]],
-    ['falls back to probing', followed, ['probe', 5, 6, 0, goesOn]],
-    ['keeps waiting for the snapshot', installing, ['snapshot', 5, 6, 0, waits]],
-  ])('%s when the connection is lost', (_, make, expected) => {
-    const progress = make();
+    ['keeps waiting for the probe reply', probing, ['probe', 0, 8, 0, isPaused]],
+    ['falls back to probing', replicating, ['probe', 5, 6, 0, notPaused]],
+    ['keeps waiting for the snapshot', snapshotting, ['snapshot', 5, 6, 0, isPaused]],
+  ])('%s when the connection is lost', (_, createProgress, expected) => {
+    const progress = createProgress();
 
     progress.unreachable();
 
-    expect(shown(progress)).toEqual(expected);
+    expect(summarize(progress)).toEqual(expected);
   });
 
   // Sending stays paused until the follower replies to the snapshot or to a heartbeat.
   it.each([
-    ['probes after the snapshot if it was delivered', installing, true, ['probe', 5, 21, 0, waits]],
+    [
+      'probes after the snapshot if it was delivered',
+      snapshotting,
+      true,
+      ['probe', 5, 21, 0, isPaused],
+    ],
     [
       'probes at the old position if the snapshot failed',
-      installing,
+      snapshotting,
       false,
-      ['probe', 5, 6, 0, waits],
+      ['probe', 5, 6, 0, isPaused],
     ],
-    ['ignores a stale snapshot result', followed, false, ['replicate', 5, 10, 2, goesOn]],
-  ])('%s', (_, make, arrived, expected) => {
-    const progress = make();
+    ['ignores a stale snapshot result', replicating, false, ['replicate', 5, 10, 2, notPaused]],
+  ])('%s', (_, createProgress, succeeded, expected) => {
+    const progress = createProgress();
 
-    progress.snapshotEnded(arrived);
+    progress.snapshotEnded(succeeded);
 
-    expect(shown(progress)).toEqual(expected);
+    expect(summarize(progress)).toEqual(expected);
   });
 });
 
 it('pauses after a probe without entries', () => {
-  const progress = new Progress(8, window);
+  const progress = new Progress(8, limits);
   const before = progress.paused;
 
   progress.probed();
@@ -173,7 +178,7 @@ it('pauses after a probe without entries', () => {
 
 describe('in-flight bytes', () => {
   it('resets the count when the connection is lost', () => {
-    const progress = new Progress(1, window);
+    const progress = new Progress(1, limits);
     progress.accepted(0);
     progress.sent(1, 99);
     progress.unreachable();
@@ -188,7 +193,7 @@ describe('in-flight bytes', () => {
     [49, false],
     [50, true],
   ])('counts only unacknowledged bytes when %i more are sent', (bytes, paused) => {
-    const progress = new Progress(1, window);
+    const progress = new Progress(1, limits);
     progress.accepted(0);
     progress.sent(1, 50);
     progress.sent(2, 50);

@@ -9,18 +9,18 @@ const seed = Number(process.env['CORRAL_SEED'] ?? randomInt(2 ** 31));
 const configurations = 50_000;
 
 /** Returns every subset with more than half of the members, as a bit mask. */
-function majorities(size: number): number[] {
-  const all = Array.from({ length: 2 ** size }, (_, bits) => bits);
-  return all.filter((bits) => 2 * ones(bits) > size);
+function listMajorities(size: number): number[] {
+  const subsets = Array.from({ length: 2 ** size }, (_, bits) => bits);
+  return subsets.filter((bits) => 2 * countBits(bits) > size);
 }
 
-function ones(bits: number): number {
+function countBits(bits: number): number {
   let count = 0;
   for (let rest = bits; rest > 0; rest >>= 1) count += rest & 1;
   return count;
 }
 
-const majoritiesOf = Array.from({ length: 8 }, (_, size) => majorities(size));
+const majoritiesBySize = Array.from({ length: 8 }, (_, size) => listMajorities(size));
 
 describe(`quorum arithmetic versus brute force (seed ${seed})`, () => {
   it(`computes the majority index for ${configurations} configurations`, () => {
@@ -29,9 +29,9 @@ describe(`quorum arithmetic versus brute force (seed ${seed})`, () => {
       const matches = Array.from({ length: prng.below(8) }, () => prng.below(6));
       // The highest index that every member of some majority has reached.
       let best = 0;
-      for (const bits of majoritiesOf[matches.length]!) {
-        const reached = matches.filter((_, i) => (bits >> i) & 1);
-        best = Math.max(best, Math.min(...reached));
+      for (const bits of majoritiesBySize[matches.length]!) {
+        const memberMatches = matches.filter((_, i) => (bits >> i) & 1);
+        best = Math.max(best, Math.min(...memberMatches));
       }
 
       const index = majorityIndex(matches);
@@ -49,12 +49,14 @@ describe(`quorum arithmetic versus brute force (seed ${seed})`, () => {
       for (const id of [...voters, 100, 101]) {
         if (prng.next() < 0.7) votes.set(id, prng.next() < 0.5);
       }
-      const has = (bits: number, may: (id: number) => boolean): boolean =>
-        voters.every((id, i) => ((bits >> i) & 1) === 0 || may(id));
-      const sets = majoritiesOf[voters.length]!;
-      const won = sets.some((bits) => has(bits, (id) => votes.get(id) === true));
-      const open = sets.some((bits) => has(bits, (id) => votes.get(id) !== false));
-      const expected = won ? 'won' : open ? 'open' : 'lost';
+      const everyMember = (bits: number, predicate: (id: number) => boolean): boolean =>
+        voters.every((id, i) => ((bits >> i) & 1) === 0 || predicate(id));
+      const majorities = majoritiesBySize[voters.length]!;
+      const won = majorities.some((bits) => everyMember(bits, (id) => votes.get(id) === true));
+      const canStillWin = majorities.some((bits) =>
+        everyMember(bits, (id) => votes.get(id) !== false),
+      );
+      const expected = won ? 'won' : canStillWin ? 'open' : 'lost';
 
       const tally = tallyVotes(voters, votes);
 

@@ -4,18 +4,18 @@ import { defaultConfig } from '../src/index.js';
 import { Bench, grant } from './support/bench.js';
 
 /** Reports each of `nodes` as reachable and returns the messages sent as a result. */
-function told(bench: Bench, ...nodes: readonly string[]): unknown[] {
-  bench.settle();
-  for (const node of nodes) bench.core.reportReachable(node);
-  return bench.settle();
+function messagesOnConnect(harness: Bench, ...nodes: readonly string[]): unknown[] {
+  harness.settle();
+  for (const node of nodes) harness.core.reportReachable(node);
+  return harness.settle();
 }
 
 describe('a new connection to a peer', () => {
   it('makes the leader send a heartbeat without waiting for a tick', () => {
-    const bench = new Bench();
-    bench.lead('b');
+    const harness = new Bench();
+    harness.lead('b');
 
-    expect(told(bench, 'c', 'stranger')).toEqual([
+    expect(messagesOnConnect(harness, 'c', 'stranger')).toEqual([
       { kind: 'heartbeat', from: 'a', to: 'c', term: 1, commit: 0, readRound: 0 },
     ]);
   });
@@ -23,11 +23,11 @@ describe('a new connection to a peer', () => {
   it.each([true, false])(
     'resends the vote request unless the peer has replied (preVote: %s)',
     (preVote) => {
-      const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'], config: { preVote } });
-      bench.campaign();
-      bench.step({ ...grant('b', 1), preVote } as ReturnType<typeof grant>);
+      const harness = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'], config: { preVote } });
+      harness.campaign();
+      harness.step({ ...grant('b', 1), preVote } as ReturnType<typeof grant>);
 
-      expect(told(bench, 'a', 'b', 'c', 'stranger')).toEqual([
+      expect(messagesOnConnect(harness, 'a', 'b', 'c', 'stranger')).toEqual([
         {
           kind: 'voteRequest',
           from: 'a',
@@ -43,24 +43,24 @@ describe('a new connection to a peer', () => {
   );
 
   it('makes a stalled pre-candidate wait for its rank delay, then request all pre-votes again', () => {
-    const bench = new Bench({
+    const harness = new Bench({
       config: { preVote: true, quickJitterMs: 0 },
       voters: ['0', 'a', 'b'],
     });
-    bench.campaign();
-    bench.core.tick();
+    harness.campaign();
+    harness.core.tick();
 
-    expect(told(bench, '0', 'b')).toEqual([]);
-    const wake = bench.readys.flatMap((ready) => ready.wake ?? []).at(-1);
+    expect(messagesOnConnect(harness, '0', 'b')).toEqual([]);
+    const wake = harness.readys.flatMap((ready) => ready.wake ?? []).at(-1);
     expect(wake?.afterMs, 'delay for the second rank').toBe(defaultConfig.quickRankMs);
-    bench.core.wake(wake?.token ?? 0);
-    expect(bench.settle()).toMatchObject([
+    harness.core.wake(wake?.token ?? 0);
+    expect(harness.settle()).toMatchObject([
       { kind: 'voteRequest', to: '0', preVote: true },
       { kind: 'voteRequest', to: 'b', preVote: true },
     ]);
   });
 
   it('makes a follower send nothing', () => {
-    expect(told(new Bench(), 'b', 'c')).toEqual([]);
+    expect(messagesOnConnect(new Bench(), 'b', 'c')).toEqual([]);
   });
 });

@@ -7,22 +7,22 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { tell } from './scenario/script.js';
 
-const folder = join(import.meta.dirname, 'scenarios');
-const stories = readdirSync(folder).filter((name) => name.endsWith('.txt'));
+const dir = join(import.meta.dirname, 'scenarios');
+const scenarioFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));
 
 describe('golden scenarios', () => {
-  it.each(stories)('matches scenarios/%s', (name) => {
-    const path = join(folder, name);
-    const told = readFileSync(path, 'utf8');
+  it.each(scenarioFiles)('matches scenarios/%s', (name) => {
+    const path = join(dir, name);
+    const expected = readFileSync(path, 'utf8');
 
-    const now = tell(told);
+    const actual = tell(expected);
 
-    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, now);
-    else expect(now).toBe(told);
+    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, actual);
+    else expect(actual).toBe(expected);
   });
 
   it('finds at least fifteen scenario files', () => {
-    expect(stories.length).toBeGreaterThanOrEqual(15);
+    expect(scenarioFiles.length).toBeGreaterThanOrEqual(15);
   });
 
   it('throws on an unknown command', () => {

@@ -6,26 +6,28 @@ import { readUtf8, utf8LengthMax, writeUtf8 } from './utf8.js';
 
 export { ChunkSource } from './chunk-source.js';
 
-const firstBytes = 4096;
+const initialCapacity = 4096;
 /** A buffer that has grown beyond this size for one huge value is released by `clear`. */
-const keptMax = 4 * 1024 * 1024;
+const retainedCapacityMax = 4 * 1024 * 1024;
 
 /**
  * Node's Buffer writes long strings faster than a loop. It is optional, because this package also
  * runs outside Node.
  */
-type TextTaker = Uint8Array & { latin1Write(text: string, start: number, length: number): number };
+type WithLatin1Write = Uint8Array & {
+  latin1Write(text: string, start: number, length: number): number;
+};
 const { Buffer: nodeBuffer } = globalThis as {
   Buffer?: { allocUnsafeSlow(length: number): Uint8Array };
 };
 
 /** Allocates an unpooled buffer, so its byte offset is 0. */
-function newBytes(length: number): Uint8Array {
+function allocate(length: number): Uint8Array {
   return nodeBuffer?.allocUnsafeSlow(length) ?? new Uint8Array(length);
 }
 
 export class ByteWriter {
-  #bytes = newBytes(firstBytes);
+  #bytes = allocate(initialCapacity);
   #length = 0;
 
   get length(): number {
@@ -33,54 +35,54 @@ export class ByteWriter {
   }
 
   byte(value: number): void {
-    this.#makeRoom(1);
+    this.#ensureCapacity(1);
     this.#bytes[this.#length++] = value;
   }
 
   /** Writes an integer from 0 to 2^53 - 1 as a varint. */
   integer(value: number): void {
-    this.#makeRoom(8);
-    let rest = value;
-    for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) {
-      this.#bytes[this.#length++] = 0x80 + (rest % 0x80);
+    this.#ensureCapacity(8);
+    let remaining = value;
+    for (; remaining > 0x7f; remaining = Math.floor(remaining / 0x80)) {
+      this.#bytes[this.#length++] = 0x80 + (remaining % 0x80);
     }
-    this.#bytes[this.#length++] = rest;
+    this.#bytes[this.#length++] = remaining;
   }
 
   /** Writes any number as a 64-bit float. */
   float(value: number): void {
-    this.#eight((view) => view.setFloat64(0, value, true));
+    this.#write8Bytes((view) => view.setFloat64(0, value, true));
   }
 
   /** Writes a signed 64-bit integer. */
   id(value: bigint): void {
-    this.#eight((view) => view.setBigInt64(0, value, true));
+    this.#write8Bytes((view) => view.setBigInt64(0, value, true));
   }
 
   utf8(text: string): void {
-    this.#makeRoom(utf8LengthMax(text) + 8);
+    this.#ensureCapacity(utf8LengthMax(text) + 8);
     // Reserve enough bytes for the longest possible length prefix, so that the string can be
     // written in one pass. A varint may be padded with trailing zero groups.
     const width = varintWidth(utf8LengthMax(text));
     const start = this.#length + width;
     const end = writeUtf8(text, this.#bytes, start);
-    let rest = end - start;
-    for (let at = 0; at < width; at += 1) {
-      const more = at < width - 1 ? 0x80 : 0;
-      this.#bytes[this.#length++] = (rest % 0x80) | more;
-      rest = Math.floor(rest / 0x80);
+    let remaining = end - start;
+    for (let i = 0; i < width; i += 1) {
+      const continuationBit = i < width - 1 ? 0x80 : 0;
+      this.#bytes[this.#length++] = (remaining % 0x80) | continuationBit;
+      remaining = Math.floor(remaining / 0x80);
     }
     this.#length = end;
   }
 
   latin1(text: string): void {
     this.integer(text.length);
-    this.#makeRoom(text.length);
+    this.#ensureCapacity(text.length);
     const start = this.#length;
     const bytes = this.#bytes;
-    if (text.length > shortMax && 'latin1Write' in bytes) {
-      (bytes as TextTaker).latin1Write(text, start, text.length);
-    } else for (let at = 0; at < text.length; at += 1) bytes[start + at] = text.charCodeAt(at);
+    if (text.length > shortLengthMax && 'latin1Write' in bytes) {
+      (bytes as WithLatin1Write).latin1Write(text, start, text.length);
+    } else for (let i = 0; i < text.length; i += 1) bytes[start + i] = text.charCodeAt(i);
     this.#length += text.length;
   }
 
@@ -90,22 +92,22 @@ export class ByteWriter {
   }
 
   clear(): void {
-    if (this.#bytes.length > keptMax) this.#bytes = newBytes(firstBytes);
+    if (this.#bytes.length > retainedCapacityMax) this.#bytes = allocate(initialCapacity);
     this.#length = 0;
   }
 
-  #eight(write: (view: DataView) => void): void {
-    this.#makeRoom(8);
+  #write8Bytes(write: (view: DataView) => void): void {
+    this.#ensureCapacity(8);
     write(new DataView(this.#bytes.buffer, this.#length, 8));
     this.#length += 8;
   }
 
-  #makeRoom(bytes: number): void {
+  #ensureCapacity(bytes: number): void {
     const needed = this.#length + bytes;
     if (needed <= this.#bytes.length) return;
-    const larger = newBytes(Math.max(needed, 2 * this.#bytes.length));
-    larger.set(this.written());
-    this.#bytes = larger;
+    const grown = allocate(Math.max(needed, 2 * this.#bytes.length));
+    grown.set(this.written());
+    this.#bytes = grown;
   }
 }
 
@@ -113,7 +115,7 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #fail: (reason: string) => never;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array, fail: (reason: string) => never) {
     this.#bytes = bytes;
@@ -121,18 +123,18 @@ export class ByteReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    return this.#offset === this.#bytes.length;
   }
 
   byte(): number {
-    return this.#bytes[this.#take(1)] ?? 0;
+    return this.#bytes[this.#advance(1)] ?? 0;
   }
 
   integer(): number {
-    const first = this.#bytes[this.#at];
+    const first = this.#bytes[this.#offset];
     // Fast path: most integers fit in one byte.
     if (first !== undefined && first < 0x80) {
-      this.#at += 1;
+      this.#offset += 1;
       return first;
     }
     let value = 0;
@@ -146,23 +148,23 @@ export class ByteReader {
   }
 
   float(): number {
-    return this.#view(this.#take(8)).getFloat64(0, true);
+    return this.#view(this.#advance(8)).getFloat64(0, true);
   }
 
   id(): bigint {
-    return this.#view(this.#take(8)).getBigInt64(0, true);
+    return this.#view(this.#advance(8)).getBigInt64(0, true);
   }
 
   utf8(): string {
     const length = this.integer();
-    const start = this.#take(length);
+    const start = this.#advance(length);
     const text = readUtf8(this.#bytes, start, start + length);
     return text ?? this.#fail('a string is not UTF-8');
   }
 
   latin1(): string {
     const length = this.integer();
-    const start = this.#take(length);
+    const start = this.#advance(length);
     return readLatin1(this.#bytes, start, start + length);
   }
 
@@ -170,44 +172,45 @@ export class ByteReader {
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + start, 8);
   }
 
-  #take(count: number): number {
-    const start = this.#at;
+  #advance(count: number): number {
+    const start = this.#offset;
     if (count > this.#bytes.length - start) return this.#fail('a record is truncated');
-    this.#at += count;
+    this.#offset += count;
     return start;
   }
 }
 
 function varintWidth(value: number): number {
   let width = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) width += 1;
+  for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 0x80))
+    width += 1;
   return width;
 }
 
 /** Small enough to stay within the engine's limit on call arguments. */
 const unitsPerCall = 4096;
 /** Up to this length, a plain loop is cheaper than calling a Buffer method. */
-const shortMax = 16;
+const shortLengthMax = 16;
 /** One reusable array for each short length. */
-const lists = Array.from({ length: shortMax + 1 }, (_, length) =>
+const scratchArrays = Array.from({ length: shortLengthMax + 1 }, (_, length) =>
   new Array<number>(length).fill(0),
 );
 
 /** Node's Buffer decodes latin1 natively, about 40 times faster than the fallback for a 2 KB string. */
-type TextMaker = Uint8Array & { latin1Slice(start: number, end: number): string };
+type WithLatin1Slice = Uint8Array & { latin1Slice(start: number, end: number): string };
 
 function readLatin1(bytes: Uint8Array, start: number, end: number): string {
-  const list = lists[end - start];
-  if (list !== undefined) {
-    for (let at = start; at < end; at += 1) list[at - start] = bytes[at] ?? 0;
-    return String.fromCharCode.apply(null, list);
+  const scratch = scratchArrays[end - start];
+  if (scratch !== undefined) {
+    for (let i = start; i < end; i += 1) scratch[i - start] = bytes[i] ?? 0;
+    return String.fromCharCode.apply(null, scratch);
   }
-  if ('latin1Slice' in bytes) return (bytes as TextMaker).latin1Slice(start, end);
+  if ('latin1Slice' in bytes) return (bytes as WithLatin1Slice).latin1Slice(start, end);
   let text = '';
   for (let from = start; from < end; from += unitsPerCall) {
-    const part = bytes.subarray(from, Math.min(from + unitsPerCall, end));
+    const slice = bytes.subarray(from, Math.min(from + unitsPerCall, end));
     // `apply` accepts any array-like, but its type requires an array.
-    text += String.fromCharCode.apply(null, part as ArrayLike<number> as number[]);
+    text += String.fromCharCode.apply(null, slice as ArrayLike<number> as number[]);
   }
   return text;
 }

@@ -10,24 +10,24 @@ export class ChunkSource {
   /** Returns exactly `count` bytes, or undefined if fewer remain. */
   take(count: number): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
-    let missing = count;
-    while (missing > this.#current.length) {
-      missing -= this.#current.length;
+    let remaining = count;
+    while (remaining > this.#current.length) {
+      remaining -= this.#current.length;
       parts.push(this.#current);
       const next = this.#chunks.next();
       if (next.done === true) return undefined;
       this.#current = next.value;
     }
-    const last = this.#current.subarray(0, missing);
-    this.#current = this.#current.subarray(missing);
+    const last = this.#current.subarray(0, remaining);
+    this.#current = this.#current.subarray(remaining);
     if (parts.length === 0) return last;
     parts.push(last);
-    const whole = new Uint8Array(count);
-    let at = 0;
+    const result = new Uint8Array(count);
+    let offset = 0;
     for (const part of parts) {
-      whole.set(part, at);
-      at += part.length;
+      result.set(part, offset);
+      offset += part.length;
     }
-    return whole;
+    return result;
   }
 }

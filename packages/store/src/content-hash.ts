@@ -10,18 +10,18 @@ export function contentHash(root: TreeNode, index: number): string {
   const sum = new Uint32Array(4);
   const lanes = new Uint32Array(4);
   const scratch = new DataView(new ArrayBuffer(8));
-  mixNumber(start(lanes), index, scratch);
-  addTo(sum, finish(lanes));
+  mixNumber(initLanes(lanes), index, scratch);
+  addLanes(sum, finalize(lanes));
   // Children continue from the hash state after their directory's key, so that deep trees do not
   // hash the same prefixes repeatedly.
-  const open = [{ directory: root, state: start(new Uint32Array(4)) }];
-  for (let frame = open.pop(); frame !== undefined; frame = open.pop()) {
+  const stack = [{ directory: root, state: initLanes(new Uint32Array(4)) }];
+  for (let frame = stack.pop(); frame !== undefined; frame = stack.pop()) {
     for (const node of frame.directory.children?.values() ?? []) {
       lanes.set(frame.state);
       mixString(lanes, node.name);
-      if (node.children !== undefined) open.push({ directory: node, state: lanes.slice() });
+      if (node.children !== undefined) stack.push({ directory: node, state: lanes.slice() });
       mixFields(lanes, node, scratch);
-      addTo(sum, finish(lanes));
+      addLanes(sum, finalize(lanes));
     }
   }
   return Array.from(sum, (lane) => lane.toString(16).padStart(8, '0')).join('');
@@ -36,7 +36,7 @@ function mixFields(lanes: Uint32Array, node: TreeNode, scratch: DataView): void 
   mixNumber(lanes, node.ttl?.expiration ?? 0, scratch);
 }
 
-function start(lanes: Uint32Array): Uint32Array {
+function initLanes(lanes: Uint32Array): Uint32Array {
   lanes[0] = 0x6a09e667;
   lanes[1] = 0xbb67ae85;
   lanes[2] = 0x3c6ef372;
@@ -60,11 +60,11 @@ function mixWord(lanes: Uint32Array, word: number): void {
 /** Mixes in the length first, to separate adjacent strings, then two UTF-16 code units per word. */
 function mixString(lanes: Uint32Array, text: string): void {
   mixWord(lanes, text.length);
-  let at = 0;
-  for (; at + 1 < text.length; at += 2) {
-    mixWord(lanes, text.charCodeAt(at) | (text.charCodeAt(at + 1) << 16));
+  let i = 0;
+  for (; i + 1 < text.length; i += 2) {
+    mixWord(lanes, text.charCodeAt(i) | (text.charCodeAt(i + 1) << 16));
   }
-  if (at < text.length) mixWord(lanes, text.charCodeAt(at));
+  if (i < text.length) mixWord(lanes, text.charCodeAt(i));
 }
 
 function mixNumber(lanes: Uint32Array, value: number, scratch: DataView): void {
@@ -74,7 +74,7 @@ function mixNumber(lanes: Uint32Array, value: number, scratch: DataView): void {
 }
 
 /** Runs a last round of mixing, then applies the MurmurHash3 finalizer to each lane. */
-function finish(lanes: Uint32Array): Uint32Array {
+function finalize(lanes: Uint32Array): Uint32Array {
   for (let round = 0; round < 4; round += 1) mixWord(lanes, round);
   for (let lane = 0; lane < 4; lane += 1) {
     let bits = lanes[lane] ?? 0;
@@ -85,6 +85,6 @@ function finish(lanes: Uint32Array): Uint32Array {
   return lanes;
 }
 
-function addTo(sum: Uint32Array, lanes: Uint32Array): void {
+function addLanes(sum: Uint32Array, lanes: Uint32Array): void {
   for (let lane = 0; lane < 4; lane += 1) sum[lane] = (sum[lane] ?? 0) + (lanes[lane] ?? 0);
 }

@@ -44,23 +44,23 @@ export class EventHistory {
     const index = record.event.storeIndex;
     if (this.#ring.length === 0) this.#firstIndex = index;
     // Until the ring is full, the next slot equals its length, so this appends.
-    this.#ring[this.#place(index)] = record;
+    this.#ring[this.#slotOf(index)] = record;
     this.#lastIndex = index;
   }
 
   /** Returns the record at `index`, or undefined if it is outside the history. */
   at(index: number): HistoryRecord | undefined {
     if (index < this.oldestIndex || index > this.#lastIndex) return undefined;
-    return this.#ring[this.#place(index)];
+    return this.#ring[this.#slotOf(index)];
   }
 
   /** All records, oldest first. */
   toArray(): readonly HistoryRecord[] {
-    const cut = this.#place(this.oldestIndex);
-    return [...this.#ring.slice(cut), ...this.#ring.slice(0, cut)];
+    const oldestSlot = this.#slotOf(this.oldestIndex);
+    return [...this.#ring.slice(oldestSlot), ...this.#ring.slice(0, oldestSlot)];
   }
 
-  #place(index: number): number {
+  #slotOf(index: number): number {
     return (index - this.#firstIndex) % this.#capacity;
   }
 }

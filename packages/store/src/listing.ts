@@ -35,41 +35,41 @@ export interface Listing {
   hasMoreThan(nodes: number): boolean;
 }
 
-type Opened = {
+type OpenDirectory = {
   readonly view: NodeView;
   readonly nodes: { next(): TreeNode | number | undefined };
 };
 
 export class TreeListing implements Listing {
-  readonly #pictures: Pictures;
+  readonly #readViews: Pictures;
   readonly #options: ListingOptions;
-  readonly #open: Opened[] = [];
-  #picture: Picture | undefined;
-  #top: { readonly node: TreeNode; readonly key: string } | undefined;
+  readonly #stack: OpenDirectory[] = [];
+  #readView: Picture | undefined;
+  #root: { readonly node: TreeNode; readonly key: string } | undefined;
 
-  constructor(pictures: Pictures, node: TreeNode, key: string, options: ListingOptions) {
-    this.#pictures = pictures;
+  constructor(readViews: Pictures, node: TreeNode, key: string, options: ListingOptions) {
+    this.#readViews = readViews;
     this.#options = options;
-    this.#top = { node, key };
+    this.#root = { node, key };
   }
 
   hold(onLost: () => void): void {
-    this.#picture ??= this.#pictures.begin(onLost);
+    this.#readView ??= this.#readViews.begin(onLost);
   }
 
   end(): void {
-    this.#picture?.end();
-    this.#open.length = 0;
-    this.#top = undefined;
+    this.#readView?.end();
+    this.#stack.length = 0;
+    this.#root = undefined;
   }
 
   hasMoreThan(nodes: number): boolean {
-    if (this.#top === undefined) return false;
-    const { node, key } = this.#top;
+    if (this.#root === undefined) return false;
+    const { node, key } = this.#root;
     const options = { ...this.#options, sorted: false };
-    const all = new TreeListing(this.#pictures, node, key, options);
+    const listing = new TreeListing(this.#readViews, node, key, options);
     let count = -1;
-    for (let part = all.next(); part !== undefined; part = all.next()) {
+    for (let part = listing.next(); part !== undefined; part = listing.next()) {
       if (typeof part === 'number' || part.at === 'end') continue;
       count += 1;
       if (count > nodes) return true;
@@ -78,12 +78,12 @@ export class TreeListing implements Listing {
   }
 
   next(): ListingPart | number | undefined {
-    if (this.#top !== undefined) {
-      const { node, key } = this.#top;
-      this.#top = undefined;
-      return this.#show(node, key, true);
+    if (this.#root !== undefined) {
+      const { node, key } = this.#root;
+      this.#root = undefined;
+      return this.#visit(node, key, true);
     }
-    const directory = this.#open.at(-1);
+    const directory = this.#stack.at(-1);
     if (directory === undefined) {
       this.end();
       return undefined;
@@ -91,35 +91,35 @@ export class TreeListing implements Listing {
     const node = directory.nodes.next();
     if (typeof node === 'number') return node;
     if (node === undefined) {
-      this.#open.pop();
+      this.#stack.pop();
       return { at: 'end', node: directory.view };
     }
-    if (isHiddenName(node.name) || this.#picture?.has(node) === false) return 1;
-    return this.#show(node, childKey(directory.view.key, node.name), this.#options.recursive);
+    if (isHiddenName(node.name) || this.#readView?.has(node) === false) return 1;
+    return this.#visit(node, childKey(directory.view.key, node.name), this.#options.recursive);
   }
 
-  #show(node: TreeNode, key: string, isOpened: boolean): ListingPart {
-    const content: NodeContent = this.#picture?.contentOf(node) ?? node;
+  #visit(node: TreeNode, key: string, listsChildren: boolean): ListingPart {
+    const content: NodeContent = this.#readView?.contentOf(node) ?? node;
     const view = viewOf(content, key);
-    if (!view.dir || !isOpened) return { at: 'leaf', node: view };
-    const nodes = this.#picture?.childrenOf(node) ?? [...(node.children?.values() ?? [])];
-    this.#open.push({
+    if (!view.dir || !listsChildren) return { at: 'leaf', node: view };
+    const nodes = this.#readView?.childrenOf(node) ?? [...(node.children?.values() ?? [])];
+    this.#stack.push({
       view,
-      nodes: this.#options.sorted ? new SortedNodes(nodes) : new InOrder(nodes),
+      nodes: this.#options.sorted ? new SortedNodes(nodes) : new UnsortedNodes(nodes),
     });
     return { at: 'begin', node: view };
   }
 }
 
-class InOrder {
+class UnsortedNodes {
   readonly #nodes: readonly TreeNode[];
-  #at = 0;
+  #position = 0;
 
   constructor(nodes: readonly TreeNode[]) {
     this.#nodes = nodes;
   }
 
   next(): TreeNode | undefined {
-    return this.#nodes[this.#at++];
+    return this.#nodes[this.#position++];
   }
 }

@@ -57,14 +57,15 @@ export class TreeNode {
 export function keyOf(node: TreeNode): string {
   if (node.parent === undefined) return '/';
   let key = '';
-  for (let at = node; at.parent !== undefined; at = at.parent) key = `/${at.name}${key}`;
+  for (let ancestor = node; ancestor.parent !== undefined; ancestor = ancestor.parent)
+    key = `/${ancestor.name}${key}`;
   return key;
 }
 
 /** Returns the number of ancestors of a node. */
 export function depthOf(node: TreeNode): number {
   let depth = 0;
-  for (let at = node.parent; at !== undefined; at = at.parent) depth += 1;
+  for (let ancestor = node.parent; ancestor !== undefined; ancestor = ancestor.parent) depth += 1;
   return depth;
 }
 

@@ -7,13 +7,13 @@
  */
 export function cleanPath(path: string): string {
   if (isClean(path)) return path;
-  const kept: string[] = [];
+  const segments: string[] = [];
   for (const segment of path.split('/')) {
     if (segment === '' || segment === '.') continue;
-    if (segment === '..') kept.pop();
-    else kept.push(segment);
+    if (segment === '..') segments.pop();
+    else segments.push(segment);
   }
-  return `/${kept.join('/')}`;
+  return `/${segments.join('/')}`;
 }
 
 /** True for names that start with "_", which listings and recursive watches omit. */
@@ -48,10 +48,10 @@ export function segmentsOf(path: string): readonly string[] {
  */
 export function compareNames(left: string, right: string): number {
   const length = Math.min(left.length, right.length);
-  for (let at = 0; at < length; at += 1) {
-    const a = left.charCodeAt(at);
-    const b = right.charCodeAt(at);
-    if (a !== b) return rank(a) - rank(b);
+  for (let i = 0; i < length; i += 1) {
+    const a = left.charCodeAt(i);
+    const b = right.charCodeAt(i);
+    if (a !== b) return codePointRank(a) - codePointRank(b);
   }
   return left.length - right.length;
 }
@@ -65,7 +65,7 @@ export function ownCopy(name: string): string {
   // as an argument list.
   if (name.length < 13 || name.length > 1024) return name;
   const units = new Array<number>(name.length);
-  for (let at = 0; at < name.length; at += 1) units[at] = name.charCodeAt(at);
+  for (let i = 0; i < name.length; i += 1) units[i] = name.charCodeAt(i);
   return String.fromCharCode.apply(null, units);
 }
 
@@ -77,7 +77,7 @@ function isClean(path: string): boolean {
 }
 
 /** Orders surrogates after U+E000..U+FFFF, because they encode higher code points. */
-function rank(unit: number): number {
+function codePointRank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;
 }

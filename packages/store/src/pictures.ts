@@ -15,17 +15,17 @@ type Layer = {
 };
 
 /** Approximate memory overhead of a layer entry, excluding its value. */
-const entryBytes = 200;
+const entryOverheadBytes = 200;
 
 export class Pictures {
   /** The number of views opened so far. A node created now appears only in views opened later. */
   epoch = 0;
   readonly #bytesMax: number;
   /** Oldest first. */
-  readonly #open: Picture[] = [];
-  #newest: Layer | undefined;
+  readonly #openViews: Picture[] = [];
+  #newestLayer: Layer | undefined;
   /** Total bytes ever saved for views. */
-  #bytes = 0;
+  #savedBytes = 0;
 
   /**
    * A view with an `onLost` callback is evicted once more than `bytesMax` bytes have been saved
@@ -39,58 +39,58 @@ export class Pictures {
   begin(onLost?: () => void): Picture {
     this.epoch += 1;
     const layer: Layer = { contents: new Map(), removed: new Map(), newer: undefined };
-    if (this.#newest !== undefined) this.#newest.newer = layer;
-    this.#newest = layer;
-    const begun = { epoch: this.epoch, layer, bytesBefore: this.#bytes, onLost };
-    const picture = new Picture(begun, (ended) => this.#end(ended));
-    this.#open.push(picture);
-    return picture;
+    if (this.#newestLayer !== undefined) this.#newestLayer.newer = layer;
+    this.#newestLayer = layer;
+    const init = { epoch: this.epoch, layer, bytesBefore: this.#savedBytes, onLost };
+    const view = new Picture(init, (closed) => this.#close(closed));
+    this.#openViews.push(view);
+    return view;
   }
 
   /** Saves the content of `node`. Call it before modifying the node in place. */
   keepContent(node: TreeNode): void {
-    const layer = this.#newest;
+    const layer = this.#newestLayer;
     if (layer === undefined || node.epoch >= this.epoch || layer.contents.has(node)) return;
     const { value, createdIndex, modifiedIndex, expiration } = node;
     layer.contents.set(node, { value, createdIndex, modifiedIndex, expiration });
-    this.#count(value);
+    this.#chargeBytes(value);
   }
 
   /** Saves `node` and its subtree. Call it before removing the node from its directory. */
   keepRemoved(node: TreeNode): void {
     const { parent } = node;
-    const layer = this.#newest;
+    const layer = this.#newestLayer;
     if (layer === undefined || parent === undefined || node.epoch >= this.epoch) return;
     const removed = layer.removed.get(parent);
     if (removed === undefined) layer.removed.set(parent, [node]);
     else removed.push(node);
-    this.#count(node.value);
+    this.#chargeBytes(node.value);
   }
 
   /** Accounts for the memory of a descendant of a removed node. */
   keepBelow(node: TreeNode): void {
-    if (node.epoch < this.epoch) this.#count(node.value);
+    if (node.epoch < this.epoch) this.#chargeBytes(node.value);
   }
 
-  #count(value = ''): void {
-    if (this.#newest === undefined) return;
-    this.#bytes += entryBytes + value.length;
+  #chargeBytes(value = ''): void {
+    if (this.#newestLayer === undefined) return;
+    this.#savedBytes += entryOverheadBytes + value.length;
     for (;;) {
-      const oldest = this.#open.find(({ onLost }) => onLost !== undefined);
-      if (oldest === undefined || this.#bytes - oldest.bytesBefore <= this.#bytesMax) return;
+      const oldest = this.#openViews.find(({ onLost }) => onLost !== undefined);
+      if (oldest === undefined || this.#savedBytes - oldest.bytesBefore <= this.#bytesMax) return;
       oldest.end();
       oldest.onLost?.();
     }
   }
 
-  #end(picture: Picture): void {
-    const at = this.#open.indexOf(picture);
-    if (at >= 0) this.#open.splice(at, 1);
-    if (this.#open.length === 0) this.#newest = undefined;
+  #close(view: Picture): void {
+    const index = this.#openViews.indexOf(view);
+    if (index >= 0) this.#openViews.splice(index, 1);
+    if (this.#openViews.length === 0) this.#newestLayer = undefined;
   }
 }
 
-type Begun = {
+type ReadViewInit = {
   readonly epoch: number;
   readonly layer: Layer;
   readonly bytesBefore: number;
@@ -102,14 +102,17 @@ export class Picture {
   readonly onLost: (() => void) | undefined;
   readonly #epoch: number;
   readonly #layer: Layer;
-  readonly #onEnd: (picture: Picture) => void;
+  readonly #onClose: (view: Picture) => void;
 
-  constructor({ epoch, layer, bytesBefore, onLost }: Begun, onEnd: (picture: Picture) => void) {
+  constructor(
+    { epoch, layer, bytesBefore, onLost }: ReadViewInit,
+    onClose: (view: Picture) => void,
+  ) {
     this.#epoch = epoch;
     this.#layer = layer;
     this.bytesBefore = bytesBefore;
     this.onLost = onLost;
-    this.#onEnd = onEnd;
+    this.#onClose = onClose;
   }
 
   /** True if the node existed when the view was opened, provided that its directory did. */
@@ -119,8 +122,8 @@ export class Picture {
 
   contentOf(node: TreeNode): NodeContent {
     for (let layer: Layer | undefined = this.#layer; layer !== undefined; layer = layer.newer) {
-      const kept = layer.contents.size === 0 ? undefined : layer.contents.get(node);
-      if (kept !== undefined) return kept;
+      const saved = layer.contents.size === 0 ? undefined : layer.contents.get(node);
+      if (saved !== undefined) return saved;
     }
     return node;
   }
@@ -130,15 +133,15 @@ export class Picture {
    * newer nodes, so filter it with `has`.
    */
   childrenOf(directory: TreeNode): TreeNode[] {
-    const found = [...(directory.children?.values() ?? [])];
+    const children = [...(directory.children?.values() ?? [])];
     for (let layer: Layer | undefined = this.#layer; layer !== undefined; layer = layer.newer) {
-      for (const node of layer.removed.get(directory) ?? []) found.push(node);
+      for (const node of layer.removed.get(directory) ?? []) children.push(node);
     }
-    return found;
+    return children;
   }
 
   /** Stops saving state for this view. Safe to call more than once. */
   end(): void {
-    this.#onEnd(this);
+    this.#onClose(this);
   }
 }

@@ -30,28 +30,29 @@ export function fromPlain(content: PlainContent, options: ContentOptions): Store
   const history = new EventHistory(options.historyMax);
   // Imported events do not list the children of a removed directory, so a watch on such a child
   // that starts in the past misses the removal.
-  for (const event of lastRun(content.events, index)) history.add({ event, vanished: undefined });
+  for (const event of trailingEvents(content.events, index))
+    history.add({ event, vanished: undefined });
   return { index, counters: { ...newCounters(), ...content.counters }, tree, history };
 }
 
 /** Yields the nodes below `root`, each directory before its children. */
 export function* plainNodes(root: TreeNode): Generator<PlainNode> {
-  const waiting = [...(root.children?.values() ?? [])];
-  for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
+  const stack = [...(root.children?.values() ?? [])];
+  for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
     const { value, createdIndex, modifiedIndex, ttl } = node;
     yield { path: keyOf(node), value, createdIndex, modifiedIndex, expiration: ttl?.expiration };
-    for (const child of node.children?.values() ?? []) waiting.push(child);
+    for (const child of node.children?.values() ?? []) stack.push(child);
   }
 }
 
 function addNode(tree: Tree, node: PlainNode): void {
   const path = cleanPath(node.path);
-  const there = tree.find(path);
-  if (there !== undefined && tree.isReadOnly(there)) return;
+  const existing = tree.find(path);
+  if (existing !== undefined && tree.isReadOnly(existing)) return;
   const parent = tree.find(parentPath(path));
-  if (there !== undefined || parent?.children === undefined) {
+  if (existing !== undefined || parent?.children === undefined) {
     throw new RangeError(
-      there === undefined ? `${path} has no parent directory` : `${path} appears twice`,
+      existing === undefined ? `${path} has no parent directory` : `${path} appears twice`,
     );
   }
   tree.fill(tree.add(parent, lastName(path), node.value, node.createdIndex), node);
@@ -61,13 +62,13 @@ function addNode(tree: Tree, node: PlainNode): void {
  * Returns the consecutive events that end at `index`. If there are none, returns a placeholder,
  * because a store with a nonzero index needs at least one.
  */
-function lastRun(events: readonly Event[], index: number): readonly Event[] {
+function trailingEvents(events: readonly Event[], index: number): readonly Event[] {
   let first = events.length;
   while (first > 0 && events[first - 1]?.storeIndex === index - (events.length - first)) first -= 1;
   if (index === 0 || first < events.length) return events.slice(first);
   const key = '/';
   const node = { key, value: undefined, dir: true, expiration: undefined, nodes: undefined };
-  const silent: Event = {
+  const placeholder: Event = {
     action: 'set',
     node: { ...node, modifiedIndex: index, createdIndex: 0 },
     prevNode: undefined,
@@ -76,5 +77,5 @@ function lastRun(events: readonly Event[], index: number): readonly Event[] {
     refresh: true,
     created: false,
   };
-  return [silent];
+  return [placeholder];
 }

@@ -5,20 +5,20 @@ import type { TreeNode } from './node.js';
 
 export class RemovedNames {
   /** The removed directory. Undefined once the walk has finished. */
-  #top: TreeNode | undefined;
-  readonly #open: Iterator<TreeNode>[] = [];
-  readonly #onGone: (node: TreeNode) => void;
+  #root: TreeNode | undefined;
+  readonly #stack: Iterator<TreeNode>[] = [];
+  readonly #onRemoved: (node: TreeNode) => void;
   #packed = '';
 
-  private constructor(top: TreeNode | undefined, onGone: (node: TreeNode) => void) {
-    this.#top = top;
-    this.#onGone = onGone;
-    if (top?.children !== undefined) this.#open.push(top.children.values());
+  private constructor(root: TreeNode | undefined, onRemoved: (node: TreeNode) => void) {
+    this.#root = root;
+    this.#onRemoved = onRemoved;
+    if (root?.children !== undefined) this.#stack.push(root.children.values());
   }
 
   /** Collects the names below a directory that has been removed from its tree. */
-  static below(top: TreeNode, onGone: (node: TreeNode) => void): RemovedNames {
-    return new RemovedNames(top, onGone);
+  static below(root: TreeNode, onRemoved: (node: TreeNode) => void): RemovedNames {
+    return new RemovedNames(root, onRemoved);
   }
 
   /** Restores the names from the result of `pack`. */
@@ -30,25 +30,25 @@ export class RemovedNames {
 
   /** Walks up to `nodes` more nodes. Returns true when the walk has finished. */
   step(nodes: number): boolean {
-    if (this.#top === undefined) return true;
+    if (this.#root === undefined) return true;
     const names: string[] = [];
-    for (let left = nodes; left > 0; left -= 1) {
-      const next = this.#open.at(-1)?.next();
+    for (let remaining = nodes; remaining > 0; remaining -= 1) {
+      const next = this.#stack.at(-1)?.next();
       if (next === undefined) break;
       if (next.done === true) {
-        this.#open.pop();
+        this.#stack.pop();
         names.push('');
         continue;
       }
       const node = next.value;
-      this.#onGone(node);
+      this.#onRemoved(node);
       names.push(node.name);
       if (node.children === undefined) names.push('');
-      else this.#open.push(node.children.values());
+      else this.#stack.push(node.children.values());
     }
     if (names.length > 0) this.#packed += `${this.#packed === '' ? '' : '/'}${names.join('/')}`;
-    if (this.#open.length > 0) return false;
-    this.#top = undefined;
+    if (this.#stack.length > 0) return false;
+    this.#root = undefined;
     return true;
   }
 
@@ -64,32 +64,32 @@ export class RemovedNames {
 
   /** True if the relative path existed below the directory. */
   include(path: string): boolean {
-    const wanted = path.split('/');
-    if (this.#top === undefined) return packedNamesInclude(this.#packed, wanted);
-    let at: TreeNode | undefined = this.#top;
-    for (const name of wanted) at = at?.children?.get(name);
-    return at !== undefined;
+    const segments = path.split('/');
+    if (this.#root === undefined) return packedNamesInclude(this.#packed, segments);
+    let current: TreeNode | undefined = this.#root;
+    for (const name of segments) current = current?.children?.get(name);
+    return current !== undefined;
   }
 }
 
-function packedNamesInclude(packed: string, wanted: readonly string[]): boolean {
+function packedNamesInclude(packed: string, segments: readonly string[]): boolean {
   // Most lookups miss, and a substring search rules them out quickly.
-  if (!packed.includes(wanted.at(-1) ?? '')) return false;
+  if (!packed.includes(segments.at(-1) ?? '')) return false;
   let depth = 0;
   let matched = 0;
-  for (let from = 0; from <= packed.length;) {
-    const slash = packed.indexOf('/', from);
+  for (let start = 0; start <= packed.length;) {
+    const slash = packed.indexOf('/', start);
     const end = slash < 0 ? packed.length : slash;
-    if (end === from) {
+    if (end === start) {
       depth -= 1;
       matched = Math.min(matched, depth);
     } else {
-      const name = matched === depth ? wanted[depth] : undefined;
-      if (name?.length === end - from && packed.startsWith(name, from)) matched += 1;
-      if (matched === wanted.length) return true;
+      const name = matched === depth ? segments[depth] : undefined;
+      if (name?.length === end - start && packed.startsWith(name, start)) matched += 1;
+      if (matched === segments.length) return true;
       depth += 1;
     }
-    from = end + 1;
+    start = end + 1;
   }
   return false;
 }

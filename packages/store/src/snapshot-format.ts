@@ -19,21 +19,21 @@ export type HeadRecord = { readonly index: number; readonly counters: Counters }
 export type EndRecord = { readonly nodes: number; readonly events: number };
 export type NodeRecord = { readonly name: string; readonly content: NodeContent };
 
-export function writeHead(to: ByteWriter, head: HeadRecord): void {
-  to.byte(recordTag.head);
-  to.integer(head.index);
-  to.integer(counterNames.length);
-  for (const name of counterNames) to.integer(head.counters[name]);
+export function writeHead(writer: ByteWriter, head: HeadRecord): void {
+  writer.byte(recordTag.head);
+  writer.integer(head.index);
+  writer.integer(counterNames.length);
+  for (const name of counterNames) writer.integer(head.counters[name]);
 }
 
 /** Skips counters that this version does not know. Missing counters are zero. */
-export function readHead(from: ByteReader): HeadRecord {
-  const index = from.integer();
+export function readHead(reader: ByteReader): HeadRecord {
+  const index = reader.integer();
   const counters = newCounters();
-  const count = from.integer();
-  for (let at = 0; at < count; at += 1) {
-    const value = from.integer();
-    const name = counterNames[at];
+  const count = reader.integer();
+  for (let i = 0; i < count; i += 1) {
+    const value = reader.integer();
+    const name = counterNames[i];
     if (name !== undefined) counters[name] = value;
   }
   return { index, counters };
@@ -47,58 +47,61 @@ export type DirectoryMove = {
   readonly names: readonly string[];
 };
 
-export function writeMove(to: ByteWriter, move: DirectoryMove): void {
-  to.byte(recordTag.move);
-  to.integer(move.up);
-  to.integer(move.names.length);
-  for (const name of move.names) to.utf8(name);
+export function writeMove(writer: ByteWriter, move: DirectoryMove): void {
+  writer.byte(recordTag.move);
+  writer.integer(move.up);
+  writer.integer(move.names.length);
+  for (const name of move.names) writer.utf8(name);
 }
 
-export function readMove(from: ByteReader): DirectoryMove {
-  const up = from.integer();
-  const count = from.integer();
+export function readMove(reader: ByteReader): DirectoryMove {
+  const up = reader.integer();
+  const count = reader.integer();
   const names: string[] = [];
-  for (let at = 0; at < count; at += 1) names.push(from.utf8());
+  for (let i = 0; i < count; i += 1) names.push(reader.utf8());
   return { up, names };
 }
 
-export function writeNode(to: ByteWriter, name: string, content: NodeContent): void {
-  to.byte(recordTag.node);
-  to.byte(flagsOf(content.value, content.expiration));
-  to.utf8(name);
-  writeContent(to, content);
+export function writeNode(writer: ByteWriter, name: string, content: NodeContent): void {
+  writer.byte(recordTag.node);
+  writer.byte(encodeFlags(content.value, content.expiration));
+  writer.utf8(name);
+  writeContent(writer, content);
 }
 
-export function readNode(from: ByteReader): NodeRecord {
-  const flags = from.byte();
-  const name = from.utf8();
-  return { name, content: readContent(from, flags) };
+export function readNode(reader: ByteReader): NodeRecord {
+  const flags = reader.byte();
+  const name = reader.utf8();
+  return { name, content: readContent(reader, flags) };
 }
 
-export function writeEvent(to: ByteWriter, { event, vanished }: HistoryRecord): void {
-  to.byte(recordTag.event);
-  to.byte(actions.indexOf(event.action));
-  to.byte(
+export function writeEvent(
+  writer: ByteWriter,
+  { event, vanished: removedNames }: HistoryRecord,
+): void {
+  writer.byte(recordTag.event);
+  writer.byte(actions.indexOf(event.action));
+  writer.byte(
     (event.refresh ? 1 : 0) |
       (event.created ? 2 : 0) |
       (event.prevNode === undefined ? 0 : 4) |
-      (vanished === undefined ? 0 : 8),
+      (removedNames === undefined ? 0 : 8),
   );
-  to.integer(event.storeIndex);
-  writeView(to, event.node);
-  if (event.prevNode !== undefined) writeView(to, event.prevNode);
-  if (vanished !== undefined) to.utf8(vanished.packed());
+  writer.integer(event.storeIndex);
+  writeNodeView(writer, event.node);
+  if (event.prevNode !== undefined) writeNodeView(writer, event.prevNode);
+  if (removedNames !== undefined) writer.utf8(removedNames.packed());
 }
 
 /** Returns undefined if the action is unknown to this version. */
-export function readEvent(from: ByteReader): HistoryRecord | undefined {
-  const action = actions[from.byte()];
+export function readEvent(reader: ByteReader): HistoryRecord | undefined {
+  const action = actions[reader.byte()];
   if (action === undefined) return undefined;
-  const flags = from.byte();
-  const storeIndex = from.integer();
-  const node = readView(from);
-  const prevNode = (flags & 4) === 0 ? undefined : readView(from);
-  const vanished = (flags & 8) === 0 ? undefined : RemovedNames.from(from.utf8());
+  const flags = reader.byte();
+  const storeIndex = reader.integer();
+  const node = readNodeView(reader);
+  const prevNode = (flags & 4) === 0 ? undefined : readNodeView(reader);
+  const removedNames = (flags & 8) === 0 ? undefined : RemovedNames.from(reader.utf8());
   const event: Event = {
     action,
     node,
@@ -107,18 +110,18 @@ export function readEvent(from: ByteReader): HistoryRecord | undefined {
     refresh: (flags & 1) !== 0,
     created: (flags & 2) !== 0,
   };
-  return { event, vanished };
+  return { event, vanished: removedNames };
 }
 
-export function writeEnd(to: ByteWriter, end: EndRecord): void {
-  to.byte(recordTag.end);
-  to.integer(end.nodes);
-  to.integer(end.events);
+export function writeEnd(writer: ByteWriter, end: EndRecord): void {
+  writer.byte(recordTag.end);
+  writer.integer(end.nodes);
+  writer.integer(end.events);
 }
 
-export function readEnd(from: ByteReader): EndRecord {
-  const nodes = from.integer();
-  return { nodes, events: from.integer() };
+export function readEnd(reader: ByteReader): EndRecord {
+  const nodes = reader.integer();
+  return { nodes, events: reader.integer() };
 }
 
 /** Snapshots store an action as its index in this list, so only append to it. */
@@ -135,35 +138,35 @@ const actions: readonly Action[] = [
 
 const flag = { value: 1, expiration: 2, dir: 4 } as const;
 
-function flagsOf(value: string | undefined, expiration: number | undefined): number {
+function encodeFlags(value: string | undefined, expiration: number | undefined): number {
   return (value === undefined ? 0 : flag.value) | (expiration === undefined ? 0 : flag.expiration);
 }
 
-function writeContent(to: ByteWriter, content: NodeContent): void {
-  to.integer(content.createdIndex);
-  to.integer(content.modifiedIndex);
-  if (content.expiration !== undefined) to.float(content.expiration);
-  if (content.value !== undefined) to.utf8(content.value);
+function writeContent(writer: ByteWriter, content: NodeContent): void {
+  writer.integer(content.createdIndex);
+  writer.integer(content.modifiedIndex);
+  if (content.expiration !== undefined) writer.float(content.expiration);
+  if (content.value !== undefined) writer.utf8(content.value);
 }
 
-function readContent(from: ByteReader, flags: number): NodeContent {
-  const createdIndex = from.integer();
-  const modifiedIndex = from.integer();
-  const expiration = (flags & flag.expiration) === 0 ? undefined : from.float();
-  const value = (flags & flag.value) === 0 ? undefined : from.utf8();
+function readContent(reader: ByteReader, flags: number): NodeContent {
+  const createdIndex = reader.integer();
+  const modifiedIndex = reader.integer();
+  const expiration = (flags & flag.expiration) === 0 ? undefined : reader.float();
+  const value = (flags & flag.value) === 0 ? undefined : reader.utf8();
   return { value, createdIndex, modifiedIndex, expiration };
 }
 
-function writeView(to: ByteWriter, view: NodeView): void {
-  to.byte(flagsOf(view.value, view.expiration) | (view.dir ? flag.dir : 0));
-  to.utf8(view.key);
-  writeContent(to, view);
+function writeNodeView(writer: ByteWriter, view: NodeView): void {
+  writer.byte(encodeFlags(view.value, view.expiration) | (view.dir ? flag.dir : 0));
+  writer.utf8(view.key);
+  writeContent(writer, view);
 }
 
-function readView(from: ByteReader): NodeView {
-  const flags = from.byte();
-  const key = from.utf8();
-  const content = readContent(from, flags);
+function readNodeView(reader: ByteReader): NodeView {
+  const flags = reader.byte();
+  const key = reader.utf8();
+  const content = readContent(reader, flags);
   return {
     key,
     value: content.value,

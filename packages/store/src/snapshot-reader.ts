@@ -40,30 +40,30 @@ export function* readSnapshot(
   options: ContentOptions,
 ): Generator<undefined, StoreContent> {
   const source = new ChunkSource(chunks);
-  const start = source.take(preamble.length);
-  if (start === undefined) return damaged('it is truncated within its header');
-  const magicBytes = preamble.length - 1;
-  if (preamble.some((byte, at) => at < magicBytes && start[at] !== byte)) {
-    return damaged('it has no valid snapshot header');
+  const preambleBytes = source.take(preamble.length);
+  if (preambleBytes === undefined) return throwDamaged('it is truncated within its header');
+  const magicLength = preamble.length - 1;
+  if (preamble.some((byte, i) => i < magicLength && preambleBytes[i] !== byte)) {
+    return throwDamaged('it has no valid snapshot header');
   }
-  if (start[magicBytes] !== preamble[magicBytes]) {
-    return damaged(`version ${start[magicBytes] ?? 0} is not supported`);
+  if (preambleBytes[magicLength] !== preamble[magicLength]) {
+    return throwDamaged(`version ${preambleBytes[magicLength] ?? 0} is not supported`);
   }
   const builder = new ContentBuilder(options);
   while (!builder.ended) {
     const header = source.take(frameHeaderBytes);
-    if (header === undefined) return damaged('its final record is missing');
+    if (header === undefined) return throwDamaged('its final record is missing');
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
     const payload = source.take(view.getUint32(0, true));
-    if (payload === undefined) return damaged('a frame is truncated');
+    if (payload === undefined) return throwDamaged('a frame is truncated');
     if (crc32(payload, 0, payload.length) !== view.getUint32(4, true)) {
-      return damaged('the checksum of a frame does not match');
+      return throwDamaged('the checksum of a frame does not match');
     }
-    const reader = new ByteReader(payload, damaged);
+    const reader = new ByteReader(payload, throwDamaged);
     while (!reader.isAtEnd) builder.read(reader);
     yield;
   }
-  if (source.take(1) !== undefined) return damaged('there is data after its end');
+  if (source.take(1) !== undefined) return throwDamaged('there is data after its end');
   return builder.content();
 }
 
@@ -73,7 +73,7 @@ class ContentBuilder {
   #head: HeadRecord | undefined;
   #directory: TreeNode;
   /** Directories that were created for their children and whose own record has not been read yet. */
-  readonly #awaited = new Set<TreeNode>();
+  readonly #placeholders = new Set<TreeNode>();
   #nodes = 0;
   #events = 0;
   #ended = false;
@@ -89,104 +89,106 @@ class ContentBuilder {
   }
 
   /** Reads one record. */
-  read(from: ByteReader): void {
-    const tag = from.byte();
-    if (this.#ended) return damaged('there is a record after its end');
+  read(reader: ByteReader): void {
+    const tag = reader.byte();
+    if (this.#ended) return throwDamaged('there is a record after its end');
     if ((tag === recordTag.head) !== (this.#head === undefined)) {
-      return damaged('its header is misplaced');
+      return throwDamaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head:
-        this.#head = readHead(from);
+        this.#head = readHead(reader);
         return;
       case recordTag.event:
-        this.#addEvent(readEvent(from));
+        this.#addEvent(readEvent(reader));
         return;
       case recordTag.move:
-        this.#move(readMove(from));
+        this.#move(readMove(reader));
         return;
       case recordTag.node:
-        this.#addNode(from);
+        this.#addNode(reader);
         return;
       case recordTag.end:
-        this.#end(from);
+        this.#readEnd(reader);
         return;
       default:
-        return damaged(`it contains a record of unknown kind ${tag}`);
+        return throwDamaged(`it contains a record of unknown kind ${tag}`);
     }
   }
 
   content(): StoreContent {
-    if (this.#head === undefined) return damaged('its header is missing');
+    if (this.#head === undefined) return throwDamaged('its header is missing');
     const { index, counters } = this.#head;
     return { index, counters, tree: this.#tree, history: this.#history };
   }
 
   #addEvent(record: HistoryRecord | undefined): void {
-    if (record === undefined) return damaged('an event has an unknown action');
-    const follows = record.event.storeIndex === this.#history.lastIndex + 1;
-    if (!follows && !this.#history.isEmpty) return damaged('its history has a gap');
+    if (record === undefined) return throwDamaged('an event has an unknown action');
+    const isConsecutive = record.event.storeIndex === this.#history.lastIndex + 1;
+    if (!isConsecutive && !this.#history.isEmpty) return throwDamaged('its history has a gap');
     this.#history.add(record);
     this.#events += 1;
   }
 
   #move({ up, names }: DirectoryMove): void {
-    let at = this.#directory;
+    let directory = this.#directory;
     for (let level = 0; level < up; level += 1) {
-      if (at.parent === undefined) return damaged('a path leads above the root');
-      at = at.parent;
+      if (directory.parent === undefined) return throwDamaged('a path leads above the root');
+      directory = directory.parent;
     }
     for (const name of names) {
-      at = at.children?.get(name) ?? this.#awaitDirectory(at, name);
-      if (at.children === undefined) return damaged(`a file has children: ${name}`);
+      directory = directory.children?.get(name) ?? this.#addPlaceholder(directory, name);
+      if (directory.children === undefined) return throwDamaged(`a file has children: ${name}`);
     }
-    this.#directory = at;
+    this.#directory = directory;
   }
 
-  #awaitDirectory(parent: TreeNode, name: string): TreeNode {
+  #addPlaceholder(parent: TreeNode, name: string): TreeNode {
     checkName(name);
     const node = this.#tree.add(parent, name, undefined, 0);
-    this.#awaited.add(node);
+    this.#placeholders.add(node);
     return node;
   }
 
-  #addNode(from: ByteReader): void {
-    const { name, content } = readNode(from);
+  #addNode(reader: ByteReader): void {
+    const { name, content } = readNode(reader);
     checkName(name);
     this.#nodes += 1;
     const directory = this.#directory;
-    const present = content.value === undefined ? directory.children?.get(name) : undefined;
-    if (present !== undefined) {
-      if (!this.#awaited.delete(present)) return damaged(`a node appears twice: ${name}`);
-      this.#tree.fill(present, content);
+    const existing = content.value === undefined ? directory.children?.get(name) : undefined;
+    if (existing !== undefined) {
+      if (!this.#placeholders.delete(existing))
+        return throwDamaged(`a node appears twice: ${name}`);
+      this.#tree.fill(existing, content);
       return;
     }
     // For files, it is cheaper to detect a duplicate afterward, from the unchanged size.
-    const before = directory.children?.size;
+    const sizeBefore = directory.children?.size;
     this.#tree.load(directory, name, content);
-    if (directory.children?.size !== before) return;
-    const isAwaited = [...this.#awaited].some(
-      (one) => one.parent === directory && one.name === name,
+    if (directory.children?.size !== sizeBefore) return;
+    const isPlaceholder = [...this.#placeholders].some(
+      (placeholder) => placeholder.parent === directory && placeholder.name === name,
     );
-    damaged(isAwaited ? `a file has children: ${name}` : `a node appears twice: ${name}`);
+    throwDamaged(isPlaceholder ? `a file has children: ${name}` : `a node appears twice: ${name}`);
   }
 
-  #end(from: ByteReader): void {
-    const { nodes, events } = readEnd(from);
-    if (nodes !== this.#nodes || events !== this.#events) return damaged('its counts are wrong');
-    if (this.#awaited.size > 0) return damaged('directories are missing');
+  #readEnd(reader: ByteReader): void {
+    const { nodes, events } = readEnd(reader);
+    if (nodes !== this.#nodes || events !== this.#events)
+      return throwDamaged('its counts are wrong');
+    if (this.#placeholders.size > 0) return throwDamaged('directories are missing');
     if (this.#history.lastIndex !== this.#head?.index) {
-      return damaged('its history does not end at its index');
+      return throwDamaged('its history does not end at its index');
     }
     this.#ended = true;
   }
 }
 
 function checkName(name: string): void {
-  if (name === '' || name.includes('/')) damaged('a node has an invalid name');
+  if (name === '' || name.includes('/')) throwDamaged('a node has an invalid name');
 }
 
-function damaged(reason: string): never {
+function throwDamaged(reason: string): never {
   throw new StoreSnapshotError(
     'E_SNAPSHOT_DAMAGED',
     `cannot restore the store from a snapshot: ${reason}; take another snapshot`,

@@ -26,11 +26,11 @@ const namesPerStep = 1_000;
 
 export class SnapshotWriter {
   readonly #tree: Tree;
-  readonly #picture: Picture;
-  readonly #to = new ByteWriter();
+  readonly #readView: Picture;
+  readonly #writer = new ByteWriter();
   #events: readonly HistoryRecord[];
   /** The directories being traversed, each with the position of its next child. */
-  readonly #open: { readonly nodes: readonly TreeNode[]; next: number }[] = [];
+  readonly #stack: { readonly nodes: readonly TreeNode[]; next: number }[] = [];
   #eventsWritten = 0;
   #nodesWritten = 0;
   /** The directory that subsequent node records belong to. */
@@ -40,11 +40,11 @@ export class SnapshotWriter {
 
   constructor(tree: Tree, head: HeadRecord, events: readonly HistoryRecord[]) {
     this.#tree = tree;
-    this.#picture = tree.pictures.begin();
+    this.#readView = tree.pictures.begin();
     this.#events = events;
     this.#directory = tree.root;
     this.#enter(tree.root);
-    writeHead(this.#to, head);
+    writeHead(this.#writer, head);
   }
 
   get isOver(): boolean {
@@ -55,11 +55,11 @@ export class SnapshotWriter {
   next(maxBytes: number): Uint8Array | undefined {
     if (this.#finished) return undefined;
     let skipped = 0;
-    for (let more = true; more;) {
-      const before = this.#to.length;
-      const ended = this.#step();
-      if (this.#to.length === before) skipped += 1;
-      more = !ended && this.#to.length + skipped * bytesPerSkip < maxBytes;
+    for (let hasBudget = true; hasBudget;) {
+      const lengthBefore = this.#writer.length;
+      const isDone = this.#step();
+      if (this.#writer.length === lengthBefore) skipped += 1;
+      hasBudget = !isDone && this.#writer.length + skipped * bytesPerSkip < maxBytes;
     }
     return this.#takeFrame();
   }
@@ -67,8 +67,8 @@ export class SnapshotWriter {
   /** Abandons the snapshot. Safe to call after it has finished. */
   cancel(): void {
     this.#finished = true;
-    this.#picture.end();
-    this.#open.length = 0;
+    this.#readView.end();
+    this.#stack.length = 0;
     this.#events = [];
   }
 
@@ -77,41 +77,41 @@ export class SnapshotWriter {
     const record = this.#events[this.#eventsWritten];
     if (record !== undefined) {
       if (record.vanished?.step(namesPerStep) === false) return false;
-      writeEvent(this.#to, record);
+      writeEvent(this.#writer, record);
       this.#eventsWritten += 1;
       return false;
     }
-    const directory = this.#open.at(-1);
+    const directory = this.#stack.at(-1);
     if (directory !== undefined) {
       const node = directory.nodes[directory.next++];
-      if (node === undefined) this.#open.pop();
-      else if (this.#picture.has(node)) this.#write(node);
+      if (node === undefined) this.#stack.pop();
+      else if (this.#readView.has(node)) this.#write(node);
       return false;
     }
-    writeEnd(this.#to, { nodes: this.#nodesWritten, events: this.#eventsWritten });
+    writeEnd(this.#writer, { nodes: this.#nodesWritten, events: this.#eventsWritten });
     this.cancel();
     return true;
   }
 
   #enter(directory: TreeNode): void {
-    this.#open.push({ nodes: this.#picture.childrenOf(directory), next: 0 });
+    this.#stack.push({ nodes: this.#readView.childrenOf(directory), next: 0 });
   }
 
   #write(node: TreeNode): void {
-    const content = this.#picture.contentOf(node);
+    const content = this.#readView.contentOf(node);
     if (content.value === undefined) this.#enter(node);
     if (this.#tree.isReadOnly(node)) return;
     if (node.parent !== undefined && node.parent !== this.#directory) {
-      writeMove(this.#to, moveBetween(this.#directory, node.parent));
+      writeMove(this.#writer, moveBetween(this.#directory, node.parent));
       this.#directory = node.parent;
     }
-    writeNode(this.#to, node.name, content);
+    writeNode(this.#writer, node.name, content);
     this.#nodesWritten += 1;
   }
 
   /** Returns the buffered payload as one frame. The first frame is preceded by the preamble. */
   #takeFrame(): Uint8Array {
-    const payload = this.#to.written();
+    const payload = this.#writer.written();
     const head = this.#started ? [] : preamble;
     const frame = new Uint8Array(head.length + frameHeaderBytes + payload.length);
     const view = new DataView(frame.buffer, head.length);
@@ -120,7 +120,7 @@ export class SnapshotWriter {
     view.setUint32(4, crc32(payload, 0, payload.length), true);
     frame.set(payload, head.length + frameHeaderBytes);
     this.#started = true;
-    this.#to.clear();
+    this.#writer.clear();
     return frame;
   }
 }
@@ -128,24 +128,24 @@ export class SnapshotWriter {
 /** Computes the move between two directories. This also works for detached ones, which keep their `parent`. */
 function moveBetween(from: TreeNode, to: TreeNode): DirectoryMove {
   const names: string[] = [];
-  let left: TreeNode | undefined = from;
-  let right: TreeNode | undefined = to;
+  let source: TreeNode | undefined = from;
+  let target: TreeNode | undefined = to;
   let up = 0;
   // Fast path: a move to a child or a sibling does not need the depths.
   if (to.parent === from || (to.parent === from.parent && from.parent !== undefined)) {
     return { up: to.parent === from ? 0 : 1, names: [to.name] };
   }
-  let depths = depthOf(from) - depthOf(to);
-  while (left !== right) {
-    if (depths >= 0) {
-      left = left?.parent;
+  let depthDifference = depthOf(from) - depthOf(to);
+  while (source !== target) {
+    if (depthDifference >= 0) {
+      source = source?.parent;
       up += 1;
     }
-    if (depths <= 0) {
-      names.push(right?.name ?? '');
-      right = right?.parent;
+    if (depthDifference <= 0) {
+      names.push(target?.name ?? '');
+      target = target?.parent;
     }
-    depths -= Math.sign(depths);
+    depthDifference -= Math.sign(depthDifference);
   }
   return { up, names: names.reverse() };
 }

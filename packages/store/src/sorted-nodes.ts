@@ -10,7 +10,7 @@ const runLength = 1_000;
 
 export class SortedNodes {
   readonly #nodes: readonly TreeNode[];
-  #sorted = 0;
+  #sortedCount = 0;
   /** A min-heap of runs, ordered by each run's next name. */
   readonly #runs: Run[] = [];
 
@@ -23,12 +23,12 @@ export class SortedNodes {
    * comparisons made instead.
    */
   next(): TreeNode | number | undefined {
-    if (this.#sorted < this.#nodes.length) {
-      const nodes = this.#nodes.slice(this.#sorted, this.#sorted + runLength);
-      this.#sorted += nodes.length;
+    if (this.#sortedCount < this.#nodes.length) {
+      const nodes = this.#nodes.slice(this.#sortedCount, this.#sortedCount + runLength);
+      this.#sortedCount += nodes.length;
       this.#runs.push({ nodes: nodes.sort((a, b) => compareNames(a.name, b.name)), at: 0 });
       // A sorted array is a valid heap.
-      if (this.#sorted === this.#nodes.length) this.#runs.sort(compareRuns);
+      if (this.#sortedCount === this.#nodes.length) this.#runs.sort(compareRuns);
       return nodes.length * Math.ceil(Math.log2(nodes.length + 1));
     }
     const [run] = this.#runs;
@@ -39,24 +39,24 @@ export class SortedNodes {
       const last = this.#runs.pop();
       if (last !== undefined && last !== run) this.#runs[0] = last;
     }
-    this.#sink();
+    this.#siftDown();
     return node;
   }
 
   /** Restores the heap order after the first run has changed. */
-  #sink(): void {
+  #siftDown(): void {
     const runs = this.#runs;
-    for (let at = 0; ;) {
-      const run = runs[at];
-      const left = runs[2 * at + 1];
-      const right = runs[2 * at + 2];
+    for (let index = 0; ;) {
+      const run = runs[index];
+      const left = runs[2 * index + 1];
+      const right = runs[2 * index + 2];
       if (run === undefined || left === undefined) return;
       const isRight = right !== undefined && compareRuns(right, left) < 0;
-      const less = isRight ? right : left;
-      if (compareRuns(run, less) <= 0) return;
-      runs[at] = less;
-      at = 2 * at + (isRight ? 2 : 1);
-      runs[at] = run;
+      const smaller = isRight ? right : left;
+      if (compareRuns(run, smaller) <= 0) return;
+      runs[index] = smaller;
+      index = 2 * index + (isRight ? 2 : 1);
+      runs[index] = run;
     }
   }
 }

@@ -47,11 +47,11 @@ export function newCounters(): Counters {
 export const counterNames = Object.keys(newCounters()) as readonly (keyof Counters)[];
 
 export function countWrite(counters: Counters, kind: WriteCommand['kind'], ok: boolean): void {
-  const [success, fail] = names[kind];
+  const [success, fail] = counterNamesByKind[kind];
   counters[ok ? success : fail] += 1;
 }
 
-const names: Readonly<
+const counterNamesByKind: Readonly<
   Record<WriteCommand['kind'], readonly [success: keyof Counters, fail: keyof Counters]>
 > = {
   set: ['setsSuccess', 'setsFail'],

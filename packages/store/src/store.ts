@@ -50,13 +50,13 @@ export interface Watcher {
   close(): void;
 }
 
-type Refused = { readonly ok: false; readonly error: StoreError };
-export type WatchRefused = Refused;
+type Rejected = { readonly ok: false; readonly error: StoreError };
+export type WatchRefused = Rejected;
 export type WatchResult = { readonly ok: true; readonly watcher: Watcher } | WatchRefused;
 export type ListResult =
   | { readonly ok: true; readonly file: NodeView }
   | { readonly ok: true; readonly listing: Listing }
-  | Refused;
+  | Rejected;
 
 /** A snapshot being written. Call `next` until it returns undefined. Each call does about `maxBytes` of work. */
 export interface SnapshotInProgress {
@@ -102,7 +102,7 @@ export class Store {
     const outcome = write(this.#tree, this.#index + 1, command);
     const ok = outcome.kind === 'change';
     countWrite(this.#counters, command.kind, ok);
-    if (!ok) return this.#refused(outcome.code, outcome.cause);
+    if (!ok) return this.#reject(outcome.code, outcome.cause);
     this.#commit(outcome);
     return { ok: true, event: outcome.event };
   }
@@ -113,12 +113,12 @@ export class Store {
    * an expired directory get no events of their own. Stops after `limit` nodes, and a later call
    * continues from there.
    */
-  expire(now: number, most = Infinity): readonly Event[] {
+  expire(now: number, limit = Infinity): readonly Event[] {
     const events: Event[] = [];
-    while (events.length < most) {
-      const soonest = this.#tree.soonest();
-      if (soonest?.expiration === undefined || soonest.expiration > now) break;
-      const change = expireNode(this.#tree, this.#index + 1, soonest);
+    while (events.length < limit) {
+      const node = this.#tree.soonest();
+      if (node?.expiration === undefined || node.expiration > now) break;
+      const change = expireNode(this.#tree, this.#index + 1, node);
       this.#counters.expireCount += 1;
       this.#commit(change);
       events.push(change.event);
@@ -137,8 +137,8 @@ export class Store {
   /** Reads a file, or a directory with its visible children. */
   get(path: string, options: GetOptions): CommandResult {
     const key = cleanPath(path);
-    const node = this.#read(key);
-    if (node === undefined) return this.#missing(key);
+    const node = this.#findForRead(key);
+    if (node === undefined) return this.#rejectMissing(key);
     return {
       ok: true,
       event: {
@@ -155,8 +155,8 @@ export class Store {
   /** Like `get`, but lists a directory of any size incrementally. A file is returned immediately. */
   list(path: string, options: GetOptions): ListResult {
     const key = cleanPath(path);
-    const node = this.#read(key);
-    if (node === undefined) return this.#missing(key);
+    const node = this.#findForRead(key);
+    if (node === undefined) return this.#rejectMissing(key);
     if (node.value !== undefined) return { ok: true, file: viewOf(node, key) };
     return { ok: true, listing: new TreeListing(this.#tree.pictures, node, key, options) };
   }
@@ -174,7 +174,7 @@ export class Store {
     const sinceIndex = options.sinceIndex === 0 ? startIndex + 1 : options.sinceIndex;
     if (sinceIndex < this.#history.oldestIndex) {
       const range = `${this.#history.oldestIndex}/${sinceIndex}`;
-      return this.#refused(401, `the requested history has been cleared [${range}]`);
+      return this.#reject(401, `the requested history has been cleared [${range}]`);
     }
     const path = cleanPath(options.path);
     const { recursive, stream } = options;
@@ -223,10 +223,10 @@ export class Store {
    * progress continues with the old content.
    */
   restore(chunks: Iterable<Uint8Array>): void {
-    const parts = this.restoreInParts(chunks);
-    let part = parts.next();
-    while (part.done !== true) part = parts.next();
-    part.value();
+    const steps = this.restoreInParts(chunks);
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    step.value();
   }
 
   /**
@@ -235,12 +235,12 @@ export class Store {
    */
   *restoreInParts(chunks: Iterable<Uint8Array>): Generator<undefined, () => void> {
     const content = yield* readSnapshot(chunks, this.#contentOptions());
-    return () => this.#adopt(content);
+    return () => this.#replaceContent(content);
   }
 
   /** Replaces the store's content, as `restore` does, with content imported from another program. */
   load(content: PlainContent): void {
-    this.#adopt(fromPlain(content, this.#contentOptions()));
+    this.#replaceContent(fromPlain(content, this.#contentOptions()));
   }
 
   /** Returns all nodes, including hidden ones, in the format that `load` accepts. */
@@ -248,20 +248,20 @@ export class Store {
     return plainNodes(this.#tree.root);
   }
 
-  #read(key: string): TreeNode | undefined {
+  #findForRead(key: string): TreeNode | undefined {
     const node = this.#tree.find(key);
     this.#counters[node === undefined ? 'getsFail' : 'getsSuccess'] += 1;
     return node;
   }
 
-  #missing(key: string): Refused {
+  #rejectMissing(key: string): Rejected {
     const { code, cause } = this.#tree.blockage(key);
-    return this.#refused(code, cause);
+    return this.#reject(code, cause);
   }
 
-  #commit({ event, detached, vanished }: Change): void {
+  #commit({ event, detached, vanished: removedNames }: Change): void {
     this.#index = event.storeIndex;
-    this.#history.add({ event, vanished });
+    this.#history.add({ event, vanished: removedNames });
     this.#hub.notify(event, detached);
   }
 
@@ -269,14 +269,14 @@ export class Store {
     return { namespaces: this.#namespaces, historyMax: this.#historyMax };
   }
 
-  #adopt(content: StoreContent): void {
-    const seenIndex = this.#index;
+  #replaceContent(content: StoreContent): void {
+    const previousIndex = this.#index;
     this.#tree = content.tree;
     this.#history = content.history;
     this.#snapshot = undefined;
     this.#counters = content.counters;
     this.#index = content.index;
-    for (const watcher of this.#hub.all()) this.#catchUp(watcher, seenIndex);
+    for (const watcher of this.#hub.all()) this.#catchUp(watcher, previousIndex);
   }
 
   /** Delivers past events starting at `fromIndex`. A one-shot watcher is closed by its first event. */
@@ -290,8 +290,8 @@ export class Store {
     }
   }
 
-  #catchUp(watcher: HubWatcher, seenIndex: number): void {
-    const fromIndex = Math.max(watcher.sinceIndex, seenIndex + 1);
+  #catchUp(watcher: HubWatcher, previousIndex: number): void {
+    const fromIndex = Math.max(watcher.sinceIndex, previousIndex + 1);
     if (fromIndex < this.#history.oldestIndex && watcher.onLost !== undefined) {
       this.#hub.close(watcher);
       watcher.onLost();
@@ -300,7 +300,7 @@ export class Store {
     this.#replay(watcher, Math.max(fromIndex, this.#history.oldestIndex));
   }
 
-  #refused(code: StoreErrorCode, cause: string): Refused {
+  #reject(code: StoreErrorCode, cause: string): Rejected {
     return { ok: false, error: { code, cause, index: this.#index } };
   }
 }

@@ -10,45 +10,46 @@ import { TtlHeap } from './ttl-heap.js';
 /** A removed directory is cleaned up in steps of this many nodes. */
 const nodesPerStep = 1_000;
 /** Maximum memory that open read views may retain. */
-const keptBytesMax = 256 * 1024 * 1024;
+const readViewBytesMax = 256 * 1024 * 1024;
 
 export class Tree {
   readonly root: TreeNode;
   /** May contain removed nodes until `tidy` has processed them. See `nextToExpire`. */
   readonly expiring = new TtlHeap();
-  readonly pictures = new Pictures(keptBytesMax);
-  readonly #permanent = new Set<TreeNode>();
+  readonly pictures = new Pictures(readViewBytesMax);
+  readonly #readOnlyNodes = new Set<TreeNode>();
   /** Removed directories whose cleanup has not finished. */
-  readonly #removed: RemovedNames[] = [];
+  readonly #pendingCleanups: RemovedNames[] = [];
 
   /** `namespaces` are directories that always exist and cannot be modified themselves. */
   constructor(namespaces: readonly string[]) {
     this.root = new TreeNode('', undefined, undefined, 0, epochAlways);
-    this.#permanent.add(this.root);
+    this.#readOnlyNodes.add(this.root);
     for (const path of namespaces) {
-      let at = this.root;
+      let current = this.root;
       for (const name of segmentsOf(path)) {
-        at = at.children?.get(name) ?? this.#attach(at, name, undefined, 0, epochAlways);
-        this.#permanent.add(at);
+        current =
+          current.children?.get(name) ?? this.#attach(current, name, undefined, 0, epochAlways);
+        this.#readOnlyNodes.add(current);
       }
     }
   }
 
   isReadOnly(node: TreeNode): boolean {
-    return node.epoch === epochAlways && this.#permanent.has(node);
+    return node.epoch === epochAlways && this.#readOnlyNodes.has(node);
   }
 
   /** Returns the node at a clean path. If there is none, `explainMissing` gives the reason. */
   find(path: string): TreeNode | undefined {
     if (path === '/') return this.root;
-    let at: TreeNode | undefined = this.root;
-    let from = 1;
+    let current: TreeNode | undefined = this.root;
+    let start = 1;
     for (;;) {
-      const slash = path.indexOf('/', from);
-      if (slash < 0) return at.children?.get(path.slice(from));
-      at = at.children?.get(path.slice(from, slash));
-      if (at === undefined) return undefined;
-      from = slash + 1;
+      const slash = path.indexOf('/', start);
+      if (slash < 0) return current.children?.get(path.slice(start));
+      current = current.children?.get(path.slice(start, slash));
+      if (current === undefined) return undefined;
+      start = slash + 1;
     }
   }
 
@@ -57,28 +58,28 @@ export class Tree {
    * missing prefix (100).
    */
   blockage(path: string): { readonly code: 100 | 104; readonly cause: string } {
-    let at = this.root;
+    let current = this.root;
     let key = '/';
     for (const name of segmentsOf(path)) {
-      if (at.children === undefined) return { code: 104, cause: key };
+      if (current.children === undefined) return { code: 104, cause: key };
       key = childKey(key, name);
-      const child = at.children.get(name);
+      const child = current.children.get(name);
       if (child === undefined) return { code: 100, cause: key };
-      at = child;
+      current = child;
     }
     return { code: 100, cause: path };
   }
 
   /** Creates a directory and any missing ancestors. Returns undefined if a file is in the way. */
   makeDirectories(path: string, index: number): TreeNode | undefined {
-    const found = this.find(path);
-    if (found !== undefined) return found.children === undefined ? undefined : found;
+    const existing = this.find(path);
+    if (existing !== undefined) return existing.children === undefined ? undefined : existing;
     if (this.blockage(path).code === 104) return undefined;
-    let at = this.root;
+    let current = this.root;
     for (const name of segmentsOf(path)) {
-      at = at.children?.get(name) ?? this.add(at, name, undefined, index);
+      current = current.children?.get(name) ?? this.add(current, name, undefined, index);
     }
-    return at;
+    return current;
   }
 
   /** Adds a new node. An undefined `value` creates a directory. */
@@ -144,10 +145,10 @@ export class Tree {
   /** Returns the node that expires first, skipping removed nodes. */
   soonest(): TreeNode | undefined {
     for (;;) {
-      const soonest = this.expiring.top();
-      if (soonest === undefined || this.#removed.length === 0) return soonest?.node;
-      if (this.#isThere(soonest.node)) return soonest.node;
-      this.expiring.remove(soonest);
+      const entry = this.expiring.top();
+      if (entry === undefined || this.#pendingCleanups.length === 0) return entry?.node;
+      if (this.#isAttached(entry.node)) return entry.node;
+      this.expiring.remove(entry);
     }
   }
 
@@ -160,26 +161,27 @@ export class Tree {
     node.parent?.children?.delete(node.name);
     if (node.ttl !== undefined) this.expiring.remove(node.ttl);
     if (node.children === undefined || node.children.size === 0) return undefined;
-    const names = RemovedNames.below(node, (gone) => {
-      if (gone.ttl !== undefined && gone.ttl.slot >= 0) this.expiring.remove(gone.ttl);
-      this.pictures.keepBelow(gone);
+    const names = RemovedNames.below(node, (descendant) => {
+      if (descendant.ttl !== undefined && descendant.ttl.slot >= 0)
+        this.expiring.remove(descendant.ttl);
+      this.pictures.keepBelow(descendant);
     });
-    if (!names.step(nodesPerStep)) this.#removed.push(names);
+    if (!names.step(nodesPerStep)) this.#pendingCleanups.push(names);
     return names;
   }
 
   /** Does one step of the deferred cleanup after large removals. Returns true if none is left. */
   tidy(): boolean {
-    if (this.#removed[0]?.step(nodesPerStep) === true) this.#removed.shift();
-    return this.#removed.length === 0;
+    if (this.#pendingCleanups[0]?.step(nodesPerStep) === true) this.#pendingCleanups.shift();
+    return this.#pendingCleanups.length === 0;
   }
 
-  #isThere(node: TreeNode): boolean {
-    let at = node;
-    for (; at.parent !== undefined; at = at.parent) {
-      if (at.parent.children?.get(at.name) !== at) return false;
+  #isAttached(node: TreeNode): boolean {
+    let current = node;
+    for (; current.parent !== undefined; current = current.parent) {
+      if (current.parent.children?.get(current.name) !== current) return false;
     }
-    return at === this.root;
+    return current === this.root;
   }
 
   #attach(

@@ -23,54 +23,54 @@ export class TtlHeap {
   add(node: TreeNode, expiration: number): TtlEntry {
     const entry = new TtlEntry(node, expiration, this.#entries.length);
     this.#entries.push(entry);
-    this.#rise(entry);
+    this.#siftUp(entry);
     return entry;
   }
 
   /** Repositions an entry after its expiration or its node's `createdIndex` has changed. */
   reorder(entry: TtlEntry): void {
-    this.#rise(entry);
-    this.#sink(entry);
+    this.#siftUp(entry);
+    this.#siftDown(entry);
   }
 
   /** Removes an entry. Its expiration remains readable. */
   remove(entry: TtlEntry): void {
     const last = this.#entries.pop();
     if (last !== undefined && last !== entry) {
-      this.#place(last, entry.slot);
+      this.#setSlot(last, entry.slot);
       this.reorder(last);
     }
     entry.slot = -1;
   }
 
-  #rise(entry: TtlEntry): void {
+  #siftUp(entry: TtlEntry): void {
     let { slot } = entry;
     while (slot > 0) {
-      const above = this.#entries[(slot - 1) >> 1];
-      if (above === undefined || !isBefore(entry, above)) break;
-      const freed = above.slot;
-      this.#place(above, slot);
-      slot = freed;
+      const parent = this.#entries[(slot - 1) >> 1];
+      if (parent === undefined || !isBefore(entry, parent)) break;
+      const freedSlot = parent.slot;
+      this.#setSlot(parent, slot);
+      slot = freedSlot;
     }
-    this.#place(entry, slot);
+    this.#setSlot(entry, slot);
   }
 
-  #sink(entry: TtlEntry): void {
+  #siftDown(entry: TtlEntry): void {
     let { slot } = entry;
     for (;;) {
       const left = this.#entries[2 * slot + 1];
       const right = this.#entries[2 * slot + 2];
       if (left === undefined) break;
-      const sooner = right !== undefined && isBefore(right, left) ? right : left;
-      if (!isBefore(sooner, entry)) break;
-      const freed = sooner.slot;
-      this.#place(sooner, slot);
-      slot = freed;
+      const child = right !== undefined && isBefore(right, left) ? right : left;
+      if (!isBefore(child, entry)) break;
+      const freedSlot = child.slot;
+      this.#setSlot(child, slot);
+      slot = freedSlot;
     }
-    this.#place(entry, slot);
+    this.#setSlot(entry, slot);
   }
 
-  #place(entry: TtlEntry, slot: number): void {
+  #setSlot(entry: TtlEntry, slot: number): void {
     this.#entries[slot] = entry;
     entry.slot = slot;
   }

@@ -46,19 +46,19 @@ export function listingOf(
   key: string,
   options: { readonly recursive: boolean; readonly sorted: boolean },
 ): NodeView {
-  const top: MutableView = viewOf(node, key);
-  if (node.children === undefined) return top;
-  const open: { readonly node: TreeNode; readonly view: MutableView }[] = [{ node, view: top }];
-  for (let frame = open.pop(); frame !== undefined; frame = open.pop()) {
+  const root: MutableView = viewOf(node, key);
+  if (node.children === undefined) return root;
+  const stack: { readonly node: TreeNode; readonly view: MutableView }[] = [{ node, view: root }];
+  for (let frame = stack.pop(); frame !== undefined; frame = stack.pop()) {
     const nodes: NodeView[] = [];
     for (const child of visibleChildren(frame.node, options.sorted)) {
       const view: MutableView = viewOf(child, childKey(frame.view.key, child.name));
       nodes.push(view);
-      if (options.recursive && child.children !== undefined) open.push({ node: child, view });
+      if (options.recursive && child.children !== undefined) stack.push({ node: child, view });
     }
     frame.view.nodes = nodes;
   }
-  return top;
+  return root;
 }
 
 function visibleChildren(node: TreeNode, sorted: boolean): TreeNode[] {

@@ -40,16 +40,16 @@ export class HubWatcher {
   }
 }
 
-type Place = {
+type TrieNode = {
   readonly name: string;
-  readonly parent: Place | undefined;
-  readonly children: Map<string, Place>;
+  readonly parent: TrieNode | undefined;
+  readonly children: Map<string, TrieNode>;
   readonly exact: Set<HubWatcher>;
   readonly recursive: Set<HubWatcher>;
 };
 
 export class WatchHub {
-  readonly #root: Place = newPlace('', undefined);
+  readonly #root: TrieNode = createTrieNode('', undefined);
   #count = 0;
 
   get count(): number {
@@ -59,25 +59,25 @@ export class WatchHub {
   /** Number of indexed path segments. Must be 0 when there are no watchers. */
   get indexedSegments(): number {
     let count = 0;
-    const open = [this.#root];
-    for (let place = open.pop(); place !== undefined; place = open.pop()) {
-      count += place.children.size;
-      for (const child of place.children.values()) open.push(child);
+    const stack = [this.#root];
+    for (let trieNode = stack.pop(); trieNode !== undefined; trieNode = stack.pop()) {
+      count += trieNode.children.size;
+      for (const child of trieNode.children.values()) stack.push(child);
     }
     return count;
   }
 
   add(watcher: HubWatcher): void {
-    let place = this.#root;
+    let trieNode = this.#root;
     for (const name of segmentsOf(watcher.path)) {
-      let next = place.children.get(name);
+      let next = trieNode.children.get(name);
       if (next === undefined) {
-        next = newPlace(name, place);
-        place.children.set(name, next);
+        next = createTrieNode(name, trieNode);
+        trieNode.children.set(name, next);
       }
-      place = next;
+      trieNode = next;
     }
-    (watcher.recursive ? place.recursive : place.exact).add(watcher);
+    (watcher.recursive ? trieNode.recursive : trieNode.exact).add(watcher);
     this.#count += 1;
   }
 
@@ -85,58 +85,58 @@ export class WatchHub {
   close(watcher: HubWatcher): void {
     if (watcher.closed) return;
     watcher.closed = true;
-    const place = this.#placeOf(watcher.path);
-    if (place === undefined) return;
-    if (!(watcher.recursive ? place.recursive : place.exact).delete(watcher)) return;
+    const trieNode = this.#findTrieNode(watcher.path);
+    if (trieNode === undefined) return;
+    if (!(watcher.recursive ? trieNode.recursive : trieNode.exact).delete(watcher)) return;
     this.#count -= 1;
-    prune(place);
+    prune(trieNode);
   }
 
   /** Returns all active watchers. */
   all(): readonly HubWatcher[] {
-    const found: HubWatcher[] = [];
-    const open = [this.#root];
-    for (let place = open.pop(); place !== undefined; place = open.pop()) {
-      for (const watcher of place.exact) found.push(watcher);
-      for (const watcher of place.recursive) found.push(watcher);
-      for (const child of place.children.values()) open.push(child);
+    const watchers: HubWatcher[] = [];
+    const stack = [this.#root];
+    for (let trieNode = stack.pop(); trieNode !== undefined; trieNode = stack.pop()) {
+      for (const watcher of trieNode.exact) watchers.push(watcher);
+      for (const watcher of trieNode.recursive) watchers.push(watcher);
+      for (const child of trieNode.children.values()) stack.push(child);
     }
-    return found;
+    return watchers;
   }
 
   /** Delivers an event to all matching watchers. `detached` is the directory that the event removed, if any. */
   notify(event: Event, detached: TreeNode | undefined): void {
     if (this.#count === 0 || event.refresh) return;
     const names = segmentsOf(event.node.key);
-    const hiddenAt = names.findLastIndex(isHiddenName);
-    let place: Place | undefined = this.#root;
+    const lastHiddenDepth = names.findLastIndex(isHiddenName);
+    let trieNode: TrieNode | undefined = this.#root;
     for (const [depth, name] of names.entries()) {
-      if (depth > hiddenAt) this.#tellAll(place.recursive, event);
-      place = place.children.get(name);
-      if (place === undefined) return;
+      if (depth > lastHiddenDepth) this.#deliver(trieNode.recursive, event);
+      trieNode = trieNode.children.get(name);
+      if (trieNode === undefined) return;
     }
-    this.#tellAll(place.exact, event);
-    this.#tellAll(place.recursive, event);
-    if (detached !== undefined) this.#notifyBelow(place, detached, event);
+    this.#deliver(trieNode.exact, event);
+    this.#deliver(trieNode.recursive, event);
+    if (detached !== undefined) this.#notifyBelow(trieNode, detached, event);
   }
 
   /** Walks the watcher trie and the removed subtree together, along the paths that they share. */
-  #notifyBelow(top: Place, detached: TreeNode, event: Event): void {
-    const open: { readonly place: Place; readonly node: TreeNode }[] = [
-      { place: top, node: detached },
+  #notifyBelow(start: TrieNode, detached: TreeNode, event: Event): void {
+    const stack: { readonly place: TrieNode; readonly node: TreeNode }[] = [
+      { place: start, node: detached },
     ];
-    for (let pair = open.pop(); pair !== undefined; pair = open.pop()) {
-      for (const place of pair.place.children.values()) {
-        const node = pair.node.children?.get(place.name);
+    for (let pair = stack.pop(); pair !== undefined; pair = stack.pop()) {
+      for (const trieNode of pair.place.children.values()) {
+        const node = pair.node.children?.get(trieNode.name);
         if (node === undefined) continue;
-        this.#tellAll(place.exact, event);
-        this.#tellAll(place.recursive, event);
-        open.push({ place, node });
+        this.#deliver(trieNode.exact, event);
+        this.#deliver(trieNode.recursive, event);
+        stack.push({ place: trieNode, node });
       }
     }
   }
 
-  #tellAll(watchers: ReadonlySet<HubWatcher>, event: Event): void {
+  #deliver(watchers: ReadonlySet<HubWatcher>, event: Event): void {
     for (const watcher of watchers) {
       if (event.storeIndex < watcher.sinceIndex) continue;
       if (!watcher.stream) this.close(watcher);
@@ -144,10 +144,10 @@ export class WatchHub {
     }
   }
 
-  #placeOf(path: string): Place | undefined {
-    let place: Place | undefined = this.#root;
-    for (const name of segmentsOf(path)) place = place?.children.get(name);
-    return place;
+  #findTrieNode(path: string): TrieNode | undefined {
+    let trieNode: TrieNode | undefined = this.#root;
+    for (const name of segmentsOf(path)) trieNode = trieNode?.children.get(name);
+    return trieNode;
   }
 }
 
@@ -156,35 +156,36 @@ export function sees(
   watcher: { readonly path: string; readonly recursive: boolean },
   record: HistoryRecord,
 ): boolean {
-  const { event, vanished } = record;
+  const { event, vanished: removedNames } = record;
   if (event.refresh) return false;
   const { path } = watcher;
   const { key } = event.node;
   if (key === path) return true;
-  const below = path === '/' ? key.slice(1) : restBelow(key, path);
-  if (below !== undefined) return watcher.recursive && !below.split('/').some(isHiddenName);
-  if (vanished === undefined) return false;
-  const inside = restBelow(path, key);
-  return inside !== undefined && vanished.include(inside);
+  const keyBelowPath = path === '/' ? key.slice(1) : relativePath(key, path);
+  if (keyBelowPath !== undefined)
+    return watcher.recursive && !keyBelowPath.split('/').some(isHiddenName);
+  if (removedNames === undefined) return false;
+  const pathBelowKey = relativePath(path, key);
+  return pathBelowKey !== undefined && removedNames.include(pathBelowKey);
 }
 
 /** Returns `path` relative to `ancestor`, or undefined if it is not below `ancestor`. */
-function restBelow(path: string, top: string): string | undefined {
-  if (path.length <= top.length || path.charCodeAt(top.length) !== 47) return undefined;
-  return path.startsWith(top) ? path.slice(top.length + 1) : undefined;
+function relativePath(path: string, ancestor: string): string | undefined {
+  if (path.length <= ancestor.length || path.charCodeAt(ancestor.length) !== 47) return undefined;
+  return path.startsWith(ancestor) ? path.slice(ancestor.length + 1) : undefined;
 }
 
-function newPlace(name: string, parent: Place | undefined): Place {
+function createTrieNode(name: string, parent: TrieNode | undefined): TrieNode {
   return { name, parent, children: new Map(), exact: new Set(), recursive: new Set() };
 }
 
 /** Removes trie nodes that have no watchers at or below them. */
-function prune(from: Place): void {
-  let place = from;
-  while (place.children.size + place.exact.size + place.recursive.size === 0) {
-    const { parent } = place;
+function prune(leaf: TrieNode): void {
+  let trieNode = leaf;
+  while (trieNode.children.size + trieNode.exact.size + trieNode.recursive.size === 0) {
+    const { parent } = trieNode;
     if (parent === undefined) return;
-    parent.children.delete(place.name);
-    place = parent;
+    parent.children.delete(trieNode.name);
+    trieNode = parent;
   }
 }

@@ -13,7 +13,7 @@ import { goneView, viewOf } from './views.js';
 
 /** A command that a client sends, which is any command except `expire`. */
 export type WriteCommand = Exclude<Command, { readonly kind: 'expire' }>;
-type Of<Kind extends WriteCommand['kind']> = Extract<WriteCommand, { readonly kind: Kind }>;
+type CommandOf<Kind extends WriteCommand['kind']> = Extract<WriteCommand, { readonly kind: Kind }>;
 
 export type Change = {
   readonly kind: 'change';
@@ -23,15 +23,15 @@ export type Change = {
   /** The names that were below the removed directory. */
   readonly vanished: RemovedNames | undefined;
 };
-export type Refusal = {
+export type Rejection = {
   readonly kind: 'refusal';
   readonly code: StoreErrorCode;
   readonly cause: string;
 };
-export type Outcome = Change | Refusal;
+export type WriteOutcome = Change | Rejection;
 
 /** Applies one command, which takes `index` if it succeeds. */
-export function write(tree: Tree, index: number, command: WriteCommand): Outcome {
+export function write(tree: Tree, index: number, command: WriteCommand): WriteOutcome {
   switch (command.kind) {
     case 'set':
       return set(tree, index, command);
@@ -52,154 +52,162 @@ export function write(tree: Tree, index: number, command: WriteCommand): Outcome
 
 /** Removes an expired node. A directory is removed with its whole subtree, in one event. */
 export function expireNode(tree: Tree, index: number, node: TreeNode): Change {
-  return takeAway(tree, index, node, keyOf(node), 'expire');
+  return removeNode(tree, index, node, keyOf(node), 'expire');
 }
 
 /** Replaces a file or creates a node. A refresh keeps the value, and requires the node to exist. */
-function set(tree: Tree, index: number, command: Of<'set'>): Outcome {
+function set(tree: Tree, index: number, command: CommandOf<'set'>): WriteOutcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
   if (node === undefined) {
     const { code, cause } = tree.blockage(key);
-    if (code === 104 || command.refresh) return refusal(code, cause);
-    return make(tree, index, key, 'set', command);
+    if (code === 104 || command.refresh) return reject(code, cause);
+    return createNode(tree, index, key, 'set', command);
   }
-  if (tree.isReadOnly(node)) return refusal(107, key);
-  if (node.value === undefined) return refusal(102, key);
-  const before = viewOf(node, key);
-  const kept = command.refresh ? node.value : command.value;
-  tree.replace(node, command.dir ? undefined : kept, index);
+  if (tree.isReadOnly(node)) return reject(107, key);
+  if (node.value === undefined) return reject(102, key);
+  const prevNode = viewOf(node, key);
+  const value = command.refresh ? node.value : command.value;
+  tree.replace(node, command.dir ? undefined : value, index);
   tree.setExpiration(node, command.expiration);
-  return change('set', viewOf(node, key), before, index, command.refresh, false);
+  return createChange('set', viewOf(node, key), prevNode, index, command.refresh, false);
 }
 
-function create(tree: Tree, index: number, command: Of<'create'>): Outcome {
+function create(tree: Tree, index: number, command: CommandOf<'create'>): WriteOutcome {
   let key = cleanPath(command.path);
   if (command.unique) {
     key = childKey(key, String(index).padStart(20, '0'));
   }
   const node = tree.find(key);
-  if (node !== undefined) return refusal(tree.isReadOnly(node) ? 107 : 105, key);
-  return make(tree, index, key, 'create', command);
+  if (node !== undefined) return reject(tree.isReadOnly(node) ? 107 : 105, key);
+  return createNode(tree, index, key, 'create', command);
 }
 
 /**
  * Updates the value and expiration of a file, or the expiration of a directory. As in etcd, the
  * stored directory keeps its `modifiedIndex` even though the response shows a new one.
  */
-function update(tree: Tree, index: number, command: Of<'update'>): Outcome {
+function update(tree: Tree, index: number, command: CommandOf<'update'>): WriteOutcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
-  if (node === undefined) return missing(tree, key);
-  if (tree.isReadOnly(node)) return refusal(107, key);
-  const before = viewOf(node, key);
+  if (node === undefined) return rejectMissing(tree, key);
+  if (tree.isReadOnly(node)) return reject(107, key);
+  const prevNode = viewOf(node, key);
   if (node.value === undefined) {
-    if (command.value !== '') return refusal(102, key);
+    if (command.value !== '') return reject(102, key);
     tree.setExpiration(node, command.expiration);
-    const after = { ...viewOf(node, key), modifiedIndex: index };
-    return change('update', after, before, index, command.refresh, false);
+    const nodeView = { ...viewOf(node, key), modifiedIndex: index };
+    return createChange('update', nodeView, prevNode, index, command.refresh, false);
   }
   tree.write(node, command.refresh ? node.value : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return change('update', viewOf(node, key), before, index, command.refresh, false);
+  return createChange('update', viewOf(node, key), prevNode, index, command.refresh, false);
 }
 
-function compareAndSwap(tree: Tree, index: number, command: Of<'compareAndSwap'>): Outcome {
+function compareAndSwap(
+  tree: Tree,
+  index: number,
+  command: CommandOf<'compareAndSwap'>,
+): WriteOutcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
-  if (node === undefined) return missing(tree, key);
-  if (tree.isReadOnly(node)) return refusal(107, key);
-  if (node.value === undefined) return refusal(102, key);
-  const difference = differenceTo(node, command);
-  if (difference !== undefined) return refusal(101, difference);
-  const before = viewOf(node, key);
+  if (node === undefined) return rejectMissing(tree, key);
+  if (tree.isReadOnly(node)) return reject(107, key);
+  if (node.value === undefined) return reject(102, key);
+  const mismatch = describeMismatch(node, command);
+  if (mismatch !== undefined) return reject(101, mismatch);
+  const prevNode = viewOf(node, key);
   tree.write(node, command.refresh ? node.value : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return change('compareAndSwap', viewOf(node, key), before, index, command.refresh, false);
+  return createChange('compareAndSwap', viewOf(node, key), prevNode, index, command.refresh, false);
 }
 
-function remove(tree: Tree, index: number, command: Of<'delete'>): Outcome {
+function remove(tree: Tree, index: number, command: CommandOf<'delete'>): WriteOutcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
-  if (node === undefined) return missing(tree, key);
-  if (tree.isReadOnly(node)) return refusal(107, key);
+  if (node === undefined) return rejectMissing(tree, key);
+  if (tree.isReadOnly(node)) return reject(107, key);
   if (node.children !== undefined) {
-    if (!command.dir && !command.recursive) return refusal(102, key);
-    if (node.children.size > 0 && !command.recursive) return refusal(108, key);
+    if (!command.dir && !command.recursive) return reject(102, key);
+    if (node.children.size > 0 && !command.recursive) return reject(108, key);
   }
-  return takeAway(tree, index, node, key, 'delete');
+  return removeNode(tree, index, node, key, 'delete');
 }
 
-function compareAndDelete(tree: Tree, index: number, command: Of<'compareAndDelete'>): Outcome {
+function compareAndDelete(
+  tree: Tree,
+  index: number,
+  command: CommandOf<'compareAndDelete'>,
+): WriteOutcome {
   const key = cleanPath(command.path);
   const node = tree.find(key);
-  if (node === undefined) return missing(tree, key);
+  if (node === undefined) return rejectMissing(tree, key);
   // etcd reports an empty cause for its root here, because the key is empty once its prefix is
   // stripped.
-  if (node.value === undefined) return refusal(102, tree.isReadOnly(node) ? '' : key);
-  const difference = differenceTo(node, command);
-  if (difference !== undefined) return refusal(101, difference);
-  return takeAway(tree, index, node, key, 'compareAndDelete');
+  if (node.value === undefined) return reject(102, tree.isReadOnly(node) ? '' : key);
+  const mismatch = describeMismatch(node, command);
+  if (mismatch !== undefined) return reject(101, mismatch);
+  return removeNode(tree, index, node, key, 'compareAndDelete');
 }
 
 /** Creates a node and any missing parent directories. The parents share its index and get no events. */
-function make(
+function createNode(
   tree: Tree,
   index: number,
   key: string,
   action: 'set' | 'create',
-  command: Of<'set'> | Of<'create'>,
-): Outcome {
+  command: CommandOf<'set'> | CommandOf<'create'>,
+): WriteOutcome {
   const parent = tree.makeDirectories(parentPath(key), index);
-  if (parent === undefined) return missing(tree, key);
+  if (parent === undefined) return rejectMissing(tree, key);
   const node = tree.add(parent, lastName(key), command.dir ? undefined : command.value, index);
   tree.setExpiration(node, command.expiration);
-  return change(action, viewOf(node, key), undefined, index, false, true);
+  return createChange(action, viewOf(node, key), undefined, index, false, true);
 }
 
-function takeAway(
+function removeNode(
   tree: Tree,
   index: number,
   node: TreeNode,
   key: string,
   action: 'delete' | 'compareAndDelete' | 'expire',
 ): Change {
-  const before = viewOf(node, key);
-  const vanished = tree.detach(node);
-  const after = goneView(key, before.dir, index, before.createdIndex);
+  const prevNode = viewOf(node, key);
+  const removedNames = tree.detach(node);
+  const nodeView = goneView(key, prevNode.dir, index, prevNode.createdIndex);
   return {
     kind: 'change',
-    event: eventOf(action, after, before, index, false, false),
-    detached: before.dir ? node : undefined,
-    vanished,
+    event: createEvent(action, nodeView, prevNode, index, false, false),
+    detached: prevNode.dir ? node : undefined,
+    vanished: removedNames,
   };
 }
 
 /** Describes the failed comparisons, value first. Returns undefined if all of them hold. */
-function differenceTo(
+function describeMismatch(
   node: TreeNode,
-  wanted: { readonly prevValue: string | undefined; readonly prevIndex: number },
+  expected: { readonly prevValue: string | undefined; readonly prevIndex: number },
 ): string | undefined {
   const parts: string[] = [];
-  if (wanted.prevValue !== undefined && wanted.prevValue !== node.value) {
-    parts.push(`[${wanted.prevValue} != ${node.value ?? ''}]`);
+  if (expected.prevValue !== undefined && expected.prevValue !== node.value) {
+    parts.push(`[${expected.prevValue} != ${node.value ?? ''}]`);
   }
-  if (wanted.prevIndex !== 0 && wanted.prevIndex !== node.modifiedIndex) {
-    parts.push(`[${wanted.prevIndex} != ${node.modifiedIndex}]`);
+  if (expected.prevIndex !== 0 && expected.prevIndex !== node.modifiedIndex) {
+    parts.push(`[${expected.prevIndex} != ${node.modifiedIndex}]`);
   }
   return parts.length === 0 ? undefined : parts.join(' ');
 }
 
-function missing(tree: Tree, key: string): Refusal {
+function rejectMissing(tree: Tree, key: string): Rejection {
   const { code, cause } = tree.blockage(key);
-  return refusal(code, cause);
+  return reject(code, cause);
 }
 
-function refusal(code: StoreErrorCode, cause: string): Refusal {
+function reject(code: StoreErrorCode, cause: string): Rejection {
   return { kind: 'refusal', code, cause };
 }
 
-function change(
+function createChange(
   action: Action,
   node: NodeView,
   prevNode: NodeView | undefined,
@@ -209,13 +217,13 @@ function change(
 ): Change {
   return {
     kind: 'change',
-    event: eventOf(action, node, prevNode, index, refresh, created),
+    event: createEvent(action, node, prevNode, index, refresh, created),
     detached: undefined,
     vanished: undefined,
   };
 }
 
-function eventOf(
+function createEvent(
   action: Action,
   node: NodeView,
   prevNode: NodeView | undefined,

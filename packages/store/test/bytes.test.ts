@@ -7,7 +7,7 @@ function fail(reason: string): never {
   throw new Error(reason);
 }
 
-function readerOf(bytes: Uint8Array): ByteReader {
+function createReader(bytes: Uint8Array): ByteReader {
   return new ByteReader(bytes, fail);
 }
 
@@ -25,23 +25,23 @@ describe('ByteWriter and ByteReader', () => {
     fc.assert(
       fc.property(fc.array(value), (values) => {
         const writer = new ByteWriter();
-        for (const each of values) {
-          writer.integer(each.integer);
-          writer.float(each.float);
-          writer.utf8(each.text);
-          writer.latin1(each.bytes);
-          writer.id(each.id);
+        for (const item of values) {
+          writer.integer(item.integer);
+          writer.float(item.float);
+          writer.utf8(item.text);
+          writer.latin1(item.bytes);
+          writer.id(item.id);
         }
         const bytes = writer.written();
         const reader = new ByteReader(bytes, fail);
-        const read = values.map(() => ({
+        const decoded = values.map(() => ({
           integer: reader.integer(),
           float: reader.float(),
           text: reader.utf8(),
           bytes: reader.latin1(),
           id: reader.id(),
         }));
-        expect(read).toEqual(values);
+        expect(decoded).toEqual(values);
       }),
     );
   });
@@ -50,26 +50,26 @@ describe('ByteWriter and ByteReader', () => {
     const text = '\0\u00ff and more than sixteen bytes';
     vi.resetModules();
     vi.stubGlobal('Buffer', undefined);
-    const plain = await import('../src/bytes.js').finally(() => vi.unstubAllGlobals());
-    const writer = new plain.ByteWriter();
+    const withoutBuffer = await import('../src/bytes.js').finally(() => vi.unstubAllGlobals());
+    const writer = new withoutBuffer.ByteWriter();
 
     writer.latin1(text);
 
     expect(Buffer.isBuffer(writer.written())).toBe(false);
-    expect(readerOf(writer.written()).latin1()).toBe(text);
+    expect(createReader(writer.written()).latin1()).toBe(text);
   });
 
   it.each([
     ['an integer above 2^53', [255, 255, 255, 255, 255, 255, 255, 127], 'too large'],
     ['an unterminated integer', [255, 255, 255, 255, 255, 255, 255, 255], 'does not end'],
     ['a truncated integer', [255], 'truncated'],
-  ])('rejects %s', (_name, bytes, reason) => {
-    expect(() => readerOf(Uint8Array.from(bytes)).integer()).toThrow(reason);
+  ])('rejects %s', (_label, bytes, reason) => {
+    expect(() => createReader(Uint8Array.from(bytes)).integer()).toThrow(reason);
   });
 
   it('rejects a truncated or invalid string', () => {
-    expect(() => readerOf(Uint8Array.from([200, 1, 97])).utf8()).toThrow('truncated');
-    expect(() => readerOf(Uint8Array.from([1, 0xff])).utf8()).toThrow('not UTF-8');
+    expect(() => createReader(Uint8Array.from([200, 1, 97])).utf8()).toThrow('truncated');
+    expect(() => createReader(Uint8Array.from([1, 0xff])).utf8()).toThrow('not UTF-8');
   });
 });
 

@@ -5,21 +5,21 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runStory } from './conformance/script.js';
 
-const folder = join(import.meta.dirname, 'conformance');
-const stories = readdirSync(folder).filter((name) => name.endsWith('.txt'));
+const dir = join(import.meta.dirname, 'conformance');
+const scriptFiles = readdirSync(dir).filter((name) => name.endsWith('.txt'));
 
 describe('conformance scripts', () => {
-  it.each(stories)('matches conformance/%s', (name) => {
-    const path = join(folder, name);
-    const told = readFileSync(path, 'utf8');
+  it.each(scriptFiles)('matches conformance/%s', (name) => {
+    const path = join(dir, name);
+    const expected = readFileSync(path, 'utf8');
 
-    const answered = runStory(told, name.startsWith('history-') ? { historyMax: 5 } : {});
+    const actual = runStory(expected, name.startsWith('history-') ? { historyMax: 5 } : {});
 
-    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, answered);
-    else expect(answered).toBe(told);
+    if (process.env['UPDATE_GOLDENS'] === '1') writeFileSync(path, actual);
+    else expect(actual).toBe(expected);
   });
 
   it('finds at least ten scripts', () => {
-    expect(stories.length).toBeGreaterThanOrEqual(10);
+    expect(scriptFiles.length).toBeGreaterThanOrEqual(10);
   });
 });

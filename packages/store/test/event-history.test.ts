@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Event } from '../src/event.js';
 import { EventHistory } from '../src/event-history.js';
 
-function eventAt(storeIndex: number): Event {
+function createEvent(storeIndex: number): Event {
   const node = {
     key: '/1/a',
     value: 'v',
@@ -15,10 +15,10 @@ function eventAt(storeIndex: number): Event {
   return { action: 'set', node, prevNode: undefined, storeIndex, refresh: false, created: true };
 }
 
-function filled(capacity: number, from: number, to: number): EventHistory {
+function createFilledHistory(capacity: number, from: number, to: number): EventHistory {
   const history = new EventHistory(capacity);
   for (let index = from; index <= to; index += 1) {
-    history.add({ event: eventAt(index), vanished: undefined });
+    history.add({ event: createEvent(index), vanished: undefined });
   }
   return history;
 }
@@ -40,9 +40,9 @@ describe('EventHistory', () => {
     [4, 100, 117],
     [1, 1, 9],
   ])('keeps at most the newest %d of events %d to %d', (capacity, from, to) => {
-    const history = filled(capacity, from, to);
+    const history = createFilledHistory(capacity, from, to);
     const oldest = Math.max(from, to - capacity + 1);
-    const expected = Array.from({ length: to - oldest + 1 }, (_, at) => oldest + at);
+    const expected = Array.from({ length: to - oldest + 1 }, (_, i) => oldest + i);
 
     expect([history.oldestIndex, history.lastIndex]).toEqual([oldest, to]);
     expect(history.toArray().map((record) => record.event.storeIndex)).toEqual(expected);

@@ -28,18 +28,18 @@ describe('cleanPath', () => {
     ['/.hidden/..b/c..', '/.hidden/..b/c..'],
     ['/a/...', '/a/...'],
     ['/a b/ü/😀', '/a b/ü/😀'],
-  ])('cleans %j to %j', (given, clean) => {
-    expect(cleanPath(given)).toBe(clean);
+  ])('cleans %j to %j', (input, expected) => {
+    expect(cleanPath(input)).toBe(expected);
   });
 
   it('is idempotent and removes all empty and dot segments', () => {
     const segment = fc.constantFrom('', '.', '..', 'a', 'b.c', '.d', 'ü');
     fc.assert(
       fc.property(fc.array(segment), (segments) => {
-        const once = cleanPath(segments.join('/'));
-        expect(cleanPath(once)).toBe(once);
-        expect(once).toMatch(/^\//);
-        expect(segmentsOf(once).every((part) => !['', '.', '..'].includes(part))).toBe(true);
+        const cleaned = cleanPath(segments.join('/'));
+        expect(cleanPath(cleaned)).toBe(cleaned);
+        expect(cleaned).toMatch(/^\//);
+        expect(segmentsOf(cleaned).every((part) => !['', '.', '..'].includes(part))).toBe(true);
       }),
     );
   });

@@ -3,7 +3,7 @@ import { TreeNode, epochAlways } from '../src/node.js';
 import { Pictures } from '../src/pictures.js';
 
 /** Creates files with 500-character values that predate every read view. */
-function files(count: number): TreeNode[] {
+function createFiles(count: number): TreeNode[] {
   const root = new TreeNode('', undefined, undefined, 0, epochAlways);
   return Array.from(
     { length: count },
@@ -13,46 +13,46 @@ function files(count: number): TreeNode[] {
 
 describe('read views', () => {
   it('saves each changed node once for all views, and evicts the oldest views past the limit', () => {
-    const pictures = new Pictures(5_000);
-    const lost: string[] = [];
-    pictures.begin(() => lost.push('first'));
-    pictures.begin(() => lost.push('second'));
+    const readViews = new Pictures(5_000);
+    const evicted: string[] = [];
+    readViews.begin(() => evicted.push('first'));
+    readViews.begin(() => evicted.push('second'));
 
-    const nodes = files(8);
-    for (const node of nodes.slice(0, 7)) pictures.keepContent(node);
-    for (const node of nodes.slice(0, 7)) pictures.keepContent(node);
-    expect(lost).toEqual([]);
-    const third = pictures.begin(() => lost.push('third'));
-    pictures.keepRemoved(nodes[7] as TreeNode);
+    const nodes = createFiles(8);
+    for (const node of nodes.slice(0, 7)) readViews.keepContent(node);
+    for (const node of nodes.slice(0, 7)) readViews.keepContent(node);
+    expect(evicted).toEqual([]);
+    const third = readViews.begin(() => evicted.push('third'));
+    readViews.keepRemoved(nodes[7] as TreeNode);
 
-    expect(lost).toEqual(['first', 'second']);
+    expect(evicted).toEqual(['first', 'second']);
     third.end();
   });
 
   it('does not evict a view for bytes saved before it opened, or a view without onLost', () => {
-    const pictures = new Pictures(5_000);
-    const lost: string[] = [];
-    const snapshot = pictures.begin();
-    for (const node of files(20)) pictures.keepContent(node);
-    pictures.begin(() => lost.push('listing'));
+    const readViews = new Pictures(5_000);
+    const evicted: string[] = [];
+    const snapshot = readViews.begin();
+    for (const node of createFiles(20)) readViews.keepContent(node);
+    readViews.begin(() => evicted.push('listing'));
     snapshot.end();
 
-    for (const node of files(7)) pictures.keepContent(node);
+    for (const node of createFiles(7)) readViews.keepContent(node);
 
-    expect(lost).toEqual([]);
+    expect(evicted).toEqual([]);
   });
 
   it("returns a node's content as of the time each view was opened", () => {
-    const pictures = new Pictures(5_000);
-    const [node] = files(1) as [TreeNode];
-    const first = pictures.begin();
-    pictures.keepContent(node);
+    const readViews = new Pictures(5_000);
+    const [node] = createFiles(1) as [TreeNode];
+    const first = readViews.begin();
+    readViews.keepContent(node);
     node.value = 'second';
-    const second = pictures.begin();
-    pictures.keepContent(node);
+    const second = readViews.begin();
+    readViews.keepContent(node);
     node.value = 'third';
 
-    const values = [first, second, pictures.begin()].map((one) => one.contentOf(node).value);
+    const values = [first, second, readViews.begin()].map((view) => view.contentOf(node).value);
     expect(values).toEqual(['x'.repeat(500), 'second', 'third']);
   });
 });

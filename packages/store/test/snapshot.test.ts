@@ -6,7 +6,7 @@ import { remove, rest, set, setDirectory, snapshotOf, update } from './commands.
 
 const namespaces = ['/0', '/1'];
 
-function sample(): Store {
+function createSampleStore(): Store {
   const store = new Store({ namespaces });
   store.apply(set('/1/a/b/c', 'väl😀ue', 1234.5));
   store.apply(setDirectory('/1/empty'));
@@ -19,11 +19,11 @@ function sample(): Store {
   return store;
 }
 
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
+function concatChunks(chunks: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(chunks.flatMap((chunk) => [...chunk]));
 }
 
-function restored(bytes: Iterable<Uint8Array>): Store {
+function restoreStore(bytes: Iterable<Uint8Array>): Store {
   const store = new Store({ namespaces });
   store.restore(bytes);
   return store;
@@ -31,85 +31,85 @@ function restored(bytes: Iterable<Uint8Array>): Store {
 
 describe('snapshots', () => {
   it('preserves the tree, index, expirations, history and counters', () => {
-    const store = sample();
-    const copy = restored(snapshotOf(store));
+    const store = createSampleStore();
+    const copy = restoreStore(snapshotOf(store));
 
     expect(copy.hash()).toBe(store.hash());
     expect([copy.index, copy.expiringNodes]).toEqual([store.index, 2]);
     expect(copy.stats()).toEqual(store.stats());
-    const everything = { path: '/', recursive: true, stream: true, sinceIndex: 1 };
-    const heard = [store, copy].map((each) => {
+    const watchAll = { path: '/', recursive: true, stream: true, sinceIndex: 1 };
+    const received = [store, copy].map((watched) => {
       const events: unknown[] = [];
-      each.watch(everything, (event) => events.push(event));
-      each.watch({ ...everything, path: '/1/gone/x' }, (event) => events.push(event));
+      watched.watch(watchAll, (event) => events.push(event));
+      watched.watch({ ...watchAll, path: '/1/gone/x' }, (event) => events.push(event));
       return events;
     });
-    expect(heard[0]).toHaveLength(9);
-    expect(heard[1]).toEqual(heard[0]);
+    expect(received[0]).toHaveLength(9);
+    expect(received[1]).toEqual(received[0]);
     expect(copy.expire(1e6)).toEqual(store.expire(1e6));
   });
 
   it('round-trips an empty store', () => {
-    expect(restored(snapshotOf(new Store({ namespaces }))).hash()).toBe(
+    expect(restoreStore(snapshotOf(new Store({ namespaces }))).hash()).toBe(
       new Store({ namespaces }).hash(),
     );
   });
 
   it('restores from chunks split at any position', () => {
-    const store = sample();
-    const bytes = joined(snapshotOf(store));
+    const store = createSampleStore();
+    const bytes = concatChunks(snapshotOf(store));
     fc.assert(
-      fc.property(fc.array(fc.nat(bytes.length), { maxLength: 20 }), (cuts) => {
-        const places = [0, ...cuts.sort((a, b) => a - b), bytes.length];
-        const chunks = places.slice(1).map((end, at) => bytes.subarray(places[at], end));
-        expect(restored(chunks).hash()).toBe(store.hash());
+      fc.property(fc.array(fc.nat(bytes.length), { maxLength: 20 }), (splitPoints) => {
+        const offsets = [0, ...splitPoints.sort((a, b) => a - b), bytes.length];
+        const chunks = offsets.slice(1).map((end, i) => bytes.subarray(offsets[i], end));
+        expect(restoreStore(chunks).hash()).toBe(store.hash());
       }),
       { numRuns: 50 },
     );
   });
 
   it.each([0, 1, 100, 1e9])('writes nonempty chunks of about %d bytes', (maxBytes) => {
-    const store = sample();
+    const store = createSampleStore();
     const chunks = snapshotOf(store, maxBytes);
 
     expect(chunks.every((chunk) => chunk.length > 0 && chunk.length < maxBytes + 3000)).toBe(true);
-    expect(restored(chunks).hash()).toBe(store.hash());
+    expect(restoreStore(chunks).hash()).toBe(store.hash());
   });
 
   it('skips nodes created after the start, with bounded work per chunk', () => {
     const store = new Store();
     store.apply(set('/n/first'));
     const snapshot = store.beginSnapshot();
-    for (let number = 0; number < 2_000; number += 1) store.apply(set(`/n/${number}`, 'new'));
+    for (let i = 0; i < 2_000; i += 1) store.apply(set(`/n/${i}`, 'new'));
     const chunks = rest(snapshot, 1024);
 
     expect(chunks.length).toBeGreaterThan(10);
-    expect(restored(chunks).index).toBe(1);
+    expect(restoreStore(chunks).index).toBe(1);
   });
 
   it('captures the state at its start despite concurrent changes', () => {
     const store = new Store({ namespaces });
-    for (let number = 0; number < 3_000; number += 1) {
-      store.apply(set(`/1/d${number % 30}/k${number}`, `v${number}`, number % 7 ? undefined : 1e9));
+    for (let i = 0; i < 3_000; i += 1) {
+      store.apply(set(`/1/d${i % 30}/k${i}`, `v${i}`, i % 7 ? undefined : 1e9));
     }
     const hash = store.hash();
     const snapshot = store.beginSnapshot();
     const chunks: Uint8Array[] = [];
-    let turn = 0;
+    let round = 0;
     for (let chunk = snapshot.next(500); chunk; chunk = snapshot.next(500)) {
       chunks.push(chunk);
-      turn += 1;
-      store.apply(set(`/1/d${turn % 30}/k${turn * 7}`, 'changed'));
-      store.apply(update(`/1/d${(turn * 3) % 30}`, '', 2e9 + turn));
-      store.apply(remove(`/1/d${(turn * 11) % 30}/k${turn}`));
-      if (turn % 20 === 0) store.apply(remove(`/1/d${turn % 30}`));
-      if (turn % 25 === 0) store.apply(set(`/1/d${turn % 30}/again`, 'new'));
-      if (turn === 100) store.expire(1e9);
+      round += 1;
+      store.apply(set(`/1/d${round % 30}/k${round * 7}`, 'changed'));
+      store.apply(update(`/1/d${(round * 3) % 30}`, '', 2e9 + round));
+      store.apply(remove(`/1/d${(round * 11) % 30}/k${round}`));
+      if (round % 20 === 0) store.apply(remove(`/1/d${round % 30}`));
+      if (round % 25 === 0) store.apply(set(`/1/d${round % 30}/again`, 'new'));
+      if (round === 100) store.expire(1e9);
     }
 
-    expect(turn).toBeGreaterThan(100);
-    expect(restored(chunks).hash()).toBe(hash);
-    expect(restored(snapshotOf(store, 5_000)).hash()).toBe(store.hash());
+    expect(round).toBeGreaterThan(100);
+    expect(restoreStore(chunks).hash()).toBe(hash);
+    expect(restoreStore(snapshotOf(store, 5_000)).hash()).toBe(store.hash());
   });
 
   it('can start while the cleanup of a large removal is pending', () => {
@@ -120,21 +120,21 @@ describe('snapshots', () => {
     store.apply(remove('/1/d'));
     const before = store.expiringNodes;
     const chunks = snapshotOf(store);
-    const heard: string[] = [];
+    const received: string[] = [];
 
-    const copy = restored(chunks);
+    const copy = restoreStore(chunks);
     const options = { path: '/1/d/1/k4000', recursive: false, stream: true, sinceIndex: count + 2 };
-    copy.watch(options, ({ action }) => heard.push(action));
+    copy.watch(options, ({ action }) => received.push(action));
     while (!store.tidy());
 
     expect(before).toBeGreaterThan(1);
-    expect([store.expiringNodes, copy.expiringNodes, heard]).toEqual([1, 1, ['delete']]);
+    expect([store.expiringNodes, copy.expiringNodes, received]).toEqual([1, 1, ['delete']]);
     expect(store.expire(1.5e9)).toEqual([]);
     expect(copy.hash()).toBe(store.hash());
   });
 
   it('continues with the old content if the store is restored meanwhile', () => {
-    const store = sample();
+    const store = createSampleStore();
     const hash = store.hash();
     const snapshot = store.beginSnapshot();
     const chunks = [snapshot.next(10)].filter((chunk) => chunk !== undefined);
@@ -145,12 +145,12 @@ describe('snapshots', () => {
     store.apply(set('/1/other', 'changed'));
     const second = snapshotOf(store);
 
-    expect(restored([...chunks, ...rest(snapshot)]).hash()).toBe(hash);
-    expect(restored(second).hash()).toBe(store.hash());
+    expect(restoreStore([...chunks, ...rest(snapshot)]).hash()).toBe(hash);
+    expect(restoreStore(second).hash()).toBe(store.hash());
   });
 
   it('allows only one snapshot at a time, until it finishes or is canceled', () => {
-    const store = sample();
+    const store = createSampleStore();
     const first = store.beginSnapshot();
     expect(() => store.beginSnapshot()).toThrow(
       expect.objectContaining({ code: 'E_SNAPSHOT_BUSY' }),
@@ -163,15 +163,15 @@ describe('snapshots', () => {
     const hash = store.hash();
     first.cancel();
     store.apply(set('/1/a/b/c', 'later'));
-    expect(restored(rest(second)).hash()).toBe(hash);
+    expect(restoreStore(rest(second)).hash()).toBe(hash);
     expect(snapshotOf(store).length).toBeGreaterThan(0);
   });
 });
 
 describe('a damaged snapshot', () => {
-  const good = joined(snapshotOf(sample()));
+  const validBytes = concatChunks(snapshotOf(createSampleStore()));
 
-  function expectRefused(chunks: Iterable<Uint8Array>, reason?: string): void {
+  function expectRejected(chunks: Iterable<Uint8Array>, reason?: string): void {
     const store = new Store({ namespaces });
     store.apply(set('/1/present', 'untouched'));
     const before = [store.hash(), store.stats()];
@@ -183,26 +183,31 @@ describe('a damaged snapshot', () => {
   }
 
   it('is rejected if truncated at any position', () => {
-    for (let end = 0; end < good.length; end += 1) expectRefused([good.subarray(0, end)]);
+    for (let end = 0; end < validBytes.length; end += 1)
+      expectRejected([validBytes.subarray(0, end)]);
   });
 
   it('is rejected if a bit is flipped in any byte', () => {
-    for (let at = 0; at < good.length; at += 1) {
-      const bad = good.slice();
-      bad[at] = (bad[at] ?? 0) ^ (1 << (at % 8));
-      expectRefused([bad]);
+    for (let i = 0; i < validBytes.length; i += 1) {
+      const corrupted = validBytes.slice();
+      corrupted[i] = (corrupted[i] ?? 0) ^ (1 << (i % 8));
+      expectRejected([corrupted]);
     }
   });
 
   it.each([
     ['empty input', [], 'is truncated within its header'],
     ['data in another format', [Buffer.from('{"not":"a snapshot"}')], 'no valid snapshot header'],
-    ['a later version', [Uint8Array.from([...good.subarray(0, 8), 9])], 'version 9'],
-    ['trailing data', [good, Uint8Array.of(0)], 'data after its end'],
-    ['a missing last frame', snapshotOf(sample()).slice(0, -1), 'final record is missing'],
-    ['a missing frame of history', snapshotOf(sample(), 1).toSpliced(2, 1), 'gap'],
-  ])('is rejected for %s', (_name, chunks, reason) => {
-    expectRefused(chunks, reason);
+    ['a later version', [Uint8Array.from([...validBytes.subarray(0, 8), 9])], 'version 9'],
+    ['trailing data', [validBytes, Uint8Array.of(0)], 'data after its end'],
+    [
+      'a missing last frame',
+      snapshotOf(createSampleStore()).slice(0, -1),
+      'final record is missing',
+    ],
+    ['a missing frame of history', snapshotOf(createSampleStore(), 1).toSpliced(2, 1), 'gap'],
+  ])('is rejected for %s', (_label, chunks, reason) => {
+    expectRejected(chunks, reason);
   });
 
   it('fails with E_SNAPSHOT_DAMAGED and suggests a fix', () => {
@@ -215,47 +220,64 @@ describe('a damaged snapshot', () => {
   });
 
   // Records for frames with valid checksums but invalid content, as only a buggy writer would produce.
-  const head = [1, 0, 0];
-  const end = (nodes: number): number[] => [5, nodes, 0];
-  const file = (name: string): number[] => [4, 1, name.length, ...Buffer.from(name), 0, 0, 1, 120];
-  const down = (name: string): number[] => [3, 0, 1, name.length, ...Buffer.from(name)];
-  const up = (levels: number): number[] => [3, levels, 0];
+  const headRecord = [1, 0, 0];
+  const endRecord = (nodes: number): number[] => [5, nodes, 0];
+  const fileRecord = (name: string): number[] => [
+    4,
+    1,
+    name.length,
+    ...Buffer.from(name),
+    0,
+    0,
+    1,
+    120,
+  ];
+  const moveDown = (name: string): number[] => [3, 0, 1, name.length, ...Buffer.from(name)];
+  const moveUp = (levels: number): number[] => [3, levels, 0];
 
   it.each([
-    ['a missing head record', [...end(0)], 'header is misplaced'],
-    ['two head records', [...head, ...head, ...end(0)], 'header is misplaced'],
-    ['an unknown record', [...head, 77], 'unknown kind 77'],
-    ['an unknown action', [...head, 2, 99], 'unknown action'],
-    ['a duplicate node', [...head, ...file('a'), ...file('a')], 'twice'],
-    ['a file with children', [...head, ...file('a'), ...down('a')], 'has children'],
+    ['a missing head record', [...endRecord(0)], 'header is misplaced'],
+    ['two head records', [...headRecord, ...headRecord, ...endRecord(0)], 'header is misplaced'],
+    ['an unknown record', [...headRecord, 77], 'unknown kind 77'],
+    ['an unknown action', [...headRecord, 2, 99], 'unknown action'],
+    ['a duplicate node', [...headRecord, ...fileRecord('a'), ...fileRecord('a')], 'twice'],
+    ['a file with children', [...headRecord, ...fileRecord('a'), ...moveDown('a')], 'has children'],
     [
       'a file that follows its children',
-      [...head, ...down('a'), ...up(1), ...file('a')],
+      [...headRecord, ...moveDown('a'), ...moveUp(1), ...fileRecord('a')],
       'has children',
     ],
-    ['a directory without a record', [...head, ...down('q'), ...file('a'), ...end(1)], 'missing'],
-    ['an empty name', [...head, ...file('')], 'invalid name'],
-    ['a slash in a name', [...head, ...file('a/b')], 'invalid name'],
-    ['an empty path segment', [...head, ...down('')], 'invalid name'],
-    ['a move above the root', [...head, ...up(1)], 'above the root'],
-    ['wrong counts', [...head, ...file('a'), ...end(2)], 'counts'],
-    ['an index without history', [1, 5, 0, ...end(0)], 'history'],
-    ['records after the end', [...head, ...end(0), ...file('a')], 'after its end'],
-    ['a record for a namespace directory', [...head, 4, 0, 1, 49, 0, 0], 'twice'],
-  ])('is rejected for %s', (_name, payload, reason) => {
-    expectRefused([good.subarray(0, 9), frame(payload)], reason);
+    [
+      'a directory without a record',
+      [...headRecord, ...moveDown('q'), ...fileRecord('a'), ...endRecord(1)],
+      'missing',
+    ],
+    ['an empty name', [...headRecord, ...fileRecord('')], 'invalid name'],
+    ['a slash in a name', [...headRecord, ...fileRecord('a/b')], 'invalid name'],
+    ['an empty path segment', [...headRecord, ...moveDown('')], 'invalid name'],
+    ['a move above the root', [...headRecord, ...moveUp(1)], 'above the root'],
+    ['wrong counts', [...headRecord, ...fileRecord('a'), ...endRecord(2)], 'counts'],
+    ['an index without history', [1, 5, 0, ...endRecord(0)], 'history'],
+    [
+      'records after the end',
+      [...headRecord, ...endRecord(0), ...fileRecord('a')],
+      'after its end',
+    ],
+    ['a record for a namespace directory', [...headRecord, 4, 0, 1, 49, 0, 0], 'twice'],
+  ])('is rejected for %s', (_label, payload, reason) => {
+    expectRejected([validBytes.subarray(0, 9), encodeFrame(payload)], reason);
   });
 
   it('is accepted once the same hand-built records are valid', () => {
-    const payload = [...head, ...down('1'), ...file('a'), ...end(1)];
-    const store = restored([good.subarray(0, 9), frame(payload)]);
+    const payload = [...headRecord, ...moveDown('1'), ...fileRecord('a'), ...endRecord(1)];
+    const store = restoreStore([validBytes.subarray(0, 9), encodeFrame(payload)]);
 
     expect(store.get('/1/a', { recursive: false, sorted: false })).toMatchObject({
       event: { node: { value: 'x' } },
     });
   });
 
-  function frame(payload: readonly number[]): Uint8Array {
+  function encodeFrame(payload: readonly number[]): Uint8Array {
     const bytes = Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 0, ...payload]);
     const view = new DataView(bytes.buffer);
     view.setUint32(0, payload.length, true);

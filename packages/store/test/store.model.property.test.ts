@@ -47,37 +47,37 @@ const path = fc.constantFrom(
 );
 const value = fc.constantFrom('', 'x', 'y', 'é😀');
 const expiration = fc.option(fc.integer({ min: 1, max: 12 }), { nil: undefined });
-const content = { path, value, dir: fc.boolean(), expiration, refresh: rarely() };
+const content = { path, value, dir: fc.boolean(), expiration, refresh: rarelyTrue() };
 const compare = {
   prevValue: fc.option(value, { nil: undefined }),
   prevIndex: fc.integer({ min: 0, max: 20 }),
 };
 
 const command: fc.Arbitrary<WriteCommand> = fc.oneof(
-  ofKind(6, 'set', content),
-  ofKind(3, 'create', { unique: rarely(), ...content }),
-  ofKind(3, 'update', content),
-  ofKind(3, 'compareAndSwap', { ...content, ...compare }),
-  ofKind(3, 'delete', { path, dir: fc.boolean(), recursive: fc.boolean() }),
-  ofKind(1, 'compareAndDelete', { path, ...compare }),
+  weightedKind(6, 'set', content),
+  weightedKind(3, 'create', { unique: rarelyTrue(), ...content }),
+  weightedKind(3, 'update', content),
+  weightedKind(3, 'compareAndSwap', { ...content, ...compare }),
+  weightedKind(3, 'delete', { path, dir: fc.boolean(), recursive: fc.boolean() }),
+  weightedKind(1, 'compareAndDelete', { path, ...compare }),
 );
 
-const step: fc.Arbitrary<Step> = fc.oneof(
-  ofKind(12, 'write', { command }),
-  ofKind(2, 'expire', { now: fc.integer({ min: 1, max: 12 }) }),
-  ofKind(1, 'get', { path, recursive: fc.boolean() }),
-  ofKind(3, 'watch', {
+const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
+  weightedKind(12, 'write', { command }),
+  weightedKind(2, 'expire', { now: fc.integer({ min: 1, max: 12 }) }),
+  weightedKind(1, 'get', { path, recursive: fc.boolean() }),
+  weightedKind(3, 'watch', {
     path,
     recursive: fc.boolean(),
     stream: fc.boolean(),
     since: fc.integer({ min: 0, max: 30 }),
   }),
-  ofKind(1, 'closeWatcher', { which: fc.integer({ min: 0, max: 5 }) }),
-  ofKind(1, 'beginSnapshot', {}),
-  ofKind(4, 'pullSnapshot', { maxBytes: fc.integer({ min: 1, max: 200 }) }),
-  ofKind(2, 'beginListing', { path, recursive: fc.boolean() }),
-  ofKind(3, 'readListings', { parts: fc.integer({ min: 1, max: 5 }) }),
-  ofKind(1, 'restart', {}),
+  weightedKind(1, 'closeWatcher', { which: fc.integer({ min: 0, max: 5 }) }),
+  weightedKind(1, 'beginSnapshot', {}),
+  weightedKind(4, 'pullSnapshot', { maxBytes: fc.integer({ min: 1, max: 200 }) }),
+  weightedKind(2, 'beginListing', { path, recursive: fc.boolean() }),
+  weightedKind(3, 'readListings', { parts: fc.integer({ min: 1, max: 5 }) }),
+  weightedKind(1, 'restart', {}),
 );
 
 describe('Store against the naive model', () => {
@@ -86,11 +86,14 @@ describe('Store against the naive model', () => {
     console.info(`store model property: STORE_SEED=${seed}`);
 
     fc.assert(
-      fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
-        const pair = new Pair();
-        for (const each of steps) pair.take(each);
-        pair.finish();
-      }),
+      fc.property(
+        fc.array(stepArbitrary, { minLength: 1, maxLength: 60, size: 'max' }),
+        (steps) => {
+          const stores = new StoreAndModel();
+          for (const step of steps) stores.take(step);
+          stores.finish();
+        },
+      ),
       { seed, numRuns: 2_500 },
     );
   });
@@ -98,7 +101,7 @@ describe('Store against the naive model', () => {
 
 type RealWatcher = { readonly heard: Event[]; close(): void };
 
-class Pair {
+class StoreAndModel {
   #real = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
   #model = new NaiveStore(12);
   #watchers: { readonly real: RealWatcher; readonly model: NaiveWatcher }[] = [];
@@ -106,27 +109,27 @@ class Pair {
     | { readonly pull: ReturnType<Store['beginSnapshot']>; readonly of: NaiveStore }
     | undefined;
   #chunks: Uint8Array[] = [];
-  #listings: { readonly reading: Reading; readonly expected: NaiveAnswer }[] = [];
+  #listings: { readonly reading: ListingCollector; readonly expected: NaiveAnswer }[] = [];
 
-  take(each: Step): void {
-    switch (each.kind) {
+  take(step: Step): void {
+    switch (step.kind) {
       case 'write':
-        assert.deepEqual(this.#real.apply(each.command), this.#model.apply(each.command));
+        assert.deepEqual(this.#real.apply(step.command), this.#model.apply(step.command));
         break;
       case 'expire':
-        assert.deepEqual(this.#real.expire(each.now), this.#model.expire(each.now));
+        assert.deepEqual(this.#real.expire(step.now), this.#model.expire(step.now));
         break;
       case 'get':
         assert.deepEqual(
-          this.#real.get(each.path, { recursive: each.recursive, sorted: true }),
-          this.#model.get(each.path, each.recursive),
+          this.#real.get(step.path, { recursive: step.recursive, sorted: true }),
+          this.#model.get(step.path, step.recursive),
         );
         break;
       case 'watch':
-        this.#watch(each);
+        this.#watch(step);
         break;
       case 'closeWatcher': {
-        const watcher = this.#watchers[each.which];
+        const watcher = this.#watchers[step.which];
         watcher?.real.close();
         if (watcher !== undefined) watcher.model.open = false;
         break;
@@ -137,51 +140,51 @@ class Pair {
         this.#chunks = [];
         break;
       case 'pullSnapshot':
-        this.#pull(each.maxBytes);
+        this.#pullSnapshot(step.maxBytes);
         break;
       case 'beginListing':
-        this.#beginListing(each.path, each.recursive);
+        this.#beginListing(step.path, step.recursive);
         break;
       case 'readListings':
-        this.#readListings(each.parts);
+        this.#readListings(step.parts);
         break;
       case 'restart':
         this.#restart();
         break;
       default:
-        each satisfies never;
+        step satisfies never;
     }
-    this.#compareNews();
+    this.#compareWatchers();
   }
 
   finish(): void {
-    while (this.#snapshot !== undefined) this.#pull(64);
+    while (this.#snapshot !== undefined) this.#pullSnapshot(64);
     this.#readListings(Infinity);
     assert.equal(this.#listings.length, 0);
-    expectSame(this.#real, this.#model);
+    expectSameState(this.#real, this.#model);
   }
 
-  #watch(each: Extract<Step, { kind: 'watch' }>): void {
-    const heard: Event[] = [];
-    const model = this.#model.watch(each.path, each);
-    const { recursive, stream } = each;
-    const options = { path: each.path, recursive, stream, sinceIndex: each.since };
-    const real = this.#real.watch(options, (event) => heard.push(event));
+  #watch(step: Extract<Step, { kind: 'watch' }>): void {
+    const received: Event[] = [];
+    const model = this.#model.watch(step.path, step);
+    const { recursive, stream } = step;
+    const options = { path: step.path, recursive, stream, sinceIndex: step.since };
+    const real = this.#real.watch(options, (event) => received.push(event));
     if (typeof model === 'string') {
       const error = { code: 401, cause: model, index: this.#model.index };
       assert.deepEqual(real, { ok: false, error });
     } else if (real.ok) {
       const close = (): void => real.watcher.close();
-      this.#watchers.push({ real: { heard, close }, model });
+      this.#watchers.push({ real: { heard: received, close }, model });
     } else {
       expect(real).toMatchObject({ ok: true });
     }
   }
 
-  #pull(maxBytes: number): void {
-    const running = this.#snapshot;
-    if (running === undefined) return;
-    const chunk = running.pull.next(maxBytes);
+  #pullSnapshot(maxBytes: number): void {
+    const snapshot = this.#snapshot;
+    if (snapshot === undefined) return;
+    const chunk = snapshot.pull.next(maxBytes);
     if (chunk !== undefined) {
       this.#chunks.push(chunk);
       return;
@@ -189,12 +192,12 @@ class Pair {
     this.#snapshot = undefined;
     const restored = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
     restored.restore(this.#chunks);
-    expectSame(restored, running.of);
+    expectSameState(restored, snapshot.of);
   }
 
-  #beginListing(from: string, recursive: boolean): void {
-    const expected = this.#model.get(from, recursive);
-    const result = this.#real.list(from, { recursive, sorted: true });
+  #beginListing(listedPath: string, recursive: boolean): void {
+    const expected = this.#model.get(listedPath, recursive);
+    const result = this.#real.list(listedPath, { recursive, sorted: true });
     if (!result.ok) {
       assert.deepEqual(result, expected);
       return;
@@ -203,17 +206,17 @@ class Pair {
       assert.deepEqual(result.file, expected.ok ? expected.event.node : undefined);
       return;
     }
-    const reading = new Reading(result.listing);
+    const collector = new ListingCollector(result.listing);
     // A caller may read part of a listing before it decides to hold it.
-    reading.read(from.length % 3);
+    collector.read(listedPath.length % 3);
     result.listing.hold(() => assert.fail('a listing this small must not be evicted'));
-    this.#listings.push({ reading, expected });
+    this.#listings.push({ reading: collector, expected });
   }
 
   #readListings(parts: number): void {
-    this.#listings = this.#listings.filter(({ reading, expected }) => {
-      if (!reading.read(parts)) return true;
-      assert.deepEqual(reading.top, expected.ok ? expected.event.node : undefined);
+    this.#listings = this.#listings.filter(({ reading: collector, expected }) => {
+      if (!collector.read(parts)) return true;
+      assert.deepEqual(collector.top, expected.ok ? expected.event.node : undefined);
       return false;
     });
   }
@@ -221,29 +224,29 @@ class Pair {
   /** Replaces the real store with one restored from its snapshot. Existing watchers are dropped. */
   #restart(): void {
     if (this.#snapshot !== undefined) return;
-    const fresh = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
-    fresh.restore(snapshotOf(this.#real));
-    assert.equal(fresh.hash(), this.#real.hash());
-    this.#compareNews();
+    const restarted = new Store({ namespaces: ['/0', '/1'], historyMax: 12 });
+    restarted.restore(snapshotOf(this.#real));
+    assert.equal(restarted.hash(), this.#real.hash());
+    this.#compareWatchers();
     this.#watchers = [];
     this.#model.watchers = [];
-    this.#real = fresh;
+    this.#real = restarted;
   }
 
-  #compareNews(): void {
+  #compareWatchers(): void {
     for (const { real, model } of this.#watchers) assert.deepEqual(real.heard, model.heard);
-    const open = this.#watchers.filter(({ model }) => model.open).length;
-    assert.equal(this.#real.stats().watchers, open);
+    const openCount = this.#watchers.filter(({ model }) => model.open).length;
+    assert.equal(this.#real.stats().watchers, openCount);
   }
 }
 
-type Shown = Omit<NodeView, 'nodes'> & { nodes: Shown[] | undefined };
+type ListedNode = Omit<NodeView, 'nodes'> & { nodes: ListedNode[] | undefined };
 
 /** Assembles the parts of a listing into a tree. */
-class Reading {
-  top: Shown | undefined;
+class ListingCollector {
+  top: ListedNode | undefined;
   readonly #listing: Listing;
-  readonly #open: Shown[] = [];
+  readonly #stack: ListedNode[] = [];
 
   constructor(listing: Listing) {
     this.#listing = listing;
@@ -251,45 +254,45 @@ class Reading {
 
   /** Reads up to `parts` parts. Returns true if the listing has finished. */
   read(parts: number): boolean {
-    for (let left = parts; left > 0; left -= 1) {
+    for (let remaining = parts; remaining > 0; remaining -= 1) {
       const part = this.#listing.next();
       if (part === undefined) return true;
       if (typeof part === 'number') continue;
       if (part.at === 'end') {
-        this.#open.pop();
+        this.#stack.pop();
         continue;
       }
-      const shown: Shown = { ...part.node, nodes: part.at === 'begin' ? [] : undefined };
-      this.top ??= shown;
-      this.#open.at(-1)?.nodes?.push(shown);
-      if (part.at === 'begin') this.#open.push(shown);
+      const node: ListedNode = { ...part.node, nodes: part.at === 'begin' ? [] : undefined };
+      this.top ??= node;
+      this.#stack.at(-1)?.nodes?.push(node);
+      if (part.at === 'begin') this.#stack.push(node);
     }
     return false;
   }
 }
 
 /** Compares all observable state: every path, including hidden ones, and the remaining history. */
-function expectSame(real: Store, model: NaiveStore): void {
+function expectSameState(real: Store, model: NaiveStore): void {
   assert.equal(real.index, model.index);
   for (const key of model.nodes.keys()) {
-    const answer = real.get(key, { recursive: false, sorted: true });
-    assert.deepEqual(answer, model.get(key, false));
+    const result = real.get(key, { recursive: false, sorted: true });
+    assert.deepEqual(result, model.get(key, false));
   }
-  const recursive = { recursive: true, sorted: true };
-  assert.deepEqual(real.get('/', recursive), model.get('/', true));
+  const recursiveOptions = { recursive: true, sorted: true };
+  assert.deepEqual(real.get('/', recursiveOptions), model.get('/', true));
   const expiring = [...model.nodes.values()].filter((node) => node.expiration !== undefined);
   assert.equal(real.expiringNodes, expiring.length);
-  const heard: Event[] = [];
+  const received: Event[] = [];
   const since = Math.max(1, model.index - 11);
   const options = { path: '/', recursive: true, stream: true, sinceIndex: since };
-  const watching = real.watch(options, (event) => heard.push(event));
+  const watchResult = real.watch(options, (event) => received.push(event));
   const expected = model.copy().watch('/', { recursive: true, stream: true, since });
-  assert.deepEqual(heard, typeof expected === 'string' ? expected : expected.heard);
-  if (watching.ok) watching.watcher.close();
+  assert.deepEqual(received, typeof expected === 'string' ? expected : expected.heard);
+  if (watchResult.ok) watchResult.watcher.close();
 }
 
 /** Returns an arbitrary for one kind of step or command, with its relative frequency. */
-function ofKind<Kind extends string, Fields extends object>(
+function weightedKind<Kind extends string, Fields extends object>(
   weight: number,
   kind: Kind,
   fields: { [Name in keyof Fields]: fc.Arbitrary<Fields[Name]> },
@@ -297,6 +300,6 @@ function ofKind<Kind extends string, Fields extends object>(
   return { weight, arbitrary: fc.record(fields).map((values) => ({ kind, ...values })) };
 }
 
-function rarely(): fc.Arbitrary<boolean> {
-  return fc.integer({ min: 0, max: 5 }).map((number) => number === 0);
+function rarelyTrue(): fc.Arbitrary<boolean> {
+  return fc.integer({ min: 0, max: 5 }).map((n) => n === 0);
 }

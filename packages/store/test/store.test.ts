@@ -2,8 +2,8 @@ import { Store, cleanPath, storeErrorMessages } from '@corral/store';
 import { describe, expect, it } from 'vitest';
 import { remove, set, setDirectory, snapshotOf, update } from './commands.js';
 
-const flat = { recursive: false, sorted: true };
-const whole = { recursive: true, sorted: true };
+const flatOptions = { recursive: false, sorted: true };
+const recursiveOptions = { recursive: true, sorted: true };
 
 describe('Store.stats', () => {
   it('counts successes and failures per command, as well as reads and expirations', () => {
@@ -25,8 +25,8 @@ describe('Store.stats', () => {
     store.expire(10);
     store.apply(setDirectory('/1/d'));
     store.apply(remove('/1/d'));
-    store.get('/1', flat);
-    store.get('/1/none', flat);
+    store.get('/1', flatOptions);
+    store.get('/1/none', flatOptions);
     const options = { path: '/1', recursive: true, stream: true, sinceIndex: 0 };
     store.watch(options, () => undefined);
 
@@ -53,7 +53,7 @@ describe('Store.stats', () => {
   it('survives a snapshot, except for the watcher count', () => {
     const store = new Store();
     store.apply(set('/a'));
-    store.get('/a', flat);
+    store.get('/a', flatOptions);
     store.watch({ path: '/', recursive: true, stream: true, sinceIndex: 0 }, () => undefined);
     const copy = new Store();
     copy.restore(snapshotOf(store));
@@ -110,7 +110,7 @@ describe('Store.hash', () => {
     const store = new Store();
     store.apply(set('/a'));
     const before = store.hash();
-    store.get('/a', flat);
+    store.get('/a', flatOptions);
     store.apply(set('/a/b'));
     store.watch({ path: '/', recursive: true, stream: true, sinceIndex: 1 }, () => undefined);
 
@@ -121,28 +121,28 @@ describe('Store.hash', () => {
 describe('Store', () => {
   it('handles a key with 20,000 segments in every operation', () => {
     const store = new Store({ namespaces: ['/1'] });
-    const deep = `/1${'/x'.repeat(20_000)}`;
-    store.apply(set(deep, 'bottom', 5));
-    store.watch({ path: deep, recursive: true, stream: true, sinceIndex: 0 }, () => undefined);
+    const deepPath = `/1${'/x'.repeat(20_000)}`;
+    store.apply(set(deepPath, 'bottom', 5));
+    store.watch({ path: deepPath, recursive: true, stream: true, sinceIndex: 0 }, () => undefined);
     const copy = new Store({ namespaces: ['/1'] });
     copy.restore(snapshotOf(store, 10_000));
 
     expect(copy.hash()).toBe(store.hash());
-    expect(store.get('/1', whole).ok).toBe(true);
+    expect(store.get('/1', recursiveOptions).ok).toBe(true);
     expect(store.expire(5)).toHaveLength(1);
     expect(store.apply(remove('/1/x')).ok).toBe(true);
-    expect(store.get('/1/x', flat)).toMatchObject({ ok: false, error: { code: 100 } });
+    expect(store.get('/1/x', flatOptions)).toMatchObject({ ok: false, error: { code: 100 } });
   });
 
   it('does not modify returned events when their nodes change later', () => {
     const store = new Store();
-    const first = store.apply(set('/d/a', 'one', 9));
-    const listing = store.get('/d', flat);
-    const copy = structuredClone([first, listing]);
+    const setResult = store.apply(set('/d/a', 'one', 9));
+    const listing = store.get('/d', flatOptions);
+    const copy = structuredClone([setResult, listing]);
     store.apply(update('/d/a', 'two'));
     store.apply(remove('/d'));
 
-    expect([first, listing]).toEqual(copy);
+    expect([setResult, listing]).toEqual(copy);
   });
 
   it('counts the nodes that have an expiration', () => {

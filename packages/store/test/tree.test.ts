@@ -4,11 +4,11 @@ import { RemovedNames } from '../src/removed-names.js';
 import { Tree } from '../src/tree.js';
 
 /** Removes a directory that contains `paths` and returns its removed names. */
-function removed(paths: readonly string[]): RemovedNames | undefined {
+function removeDirectoryWith(paths: readonly string[]): RemovedNames | undefined {
   const tree = new Tree([]);
   for (const path of paths) tree.makeDirectories(`/top/${path}`, 1);
-  const top = tree.find('/top');
-  return top === undefined ? undefined : tree.detach(top);
+  const directory = tree.find('/top');
+  return directory === undefined ? undefined : tree.detach(directory);
 }
 
 describe('RemovedNames', () => {
@@ -17,19 +17,21 @@ describe('RemovedNames', () => {
       .array(fc.constantFrom('a', 'b', 'ab', '_h'), { minLength: 1, maxLength: 4 })
       .map((names) => names.join('/'));
     fc.assert(
-      fc.property(fc.array(path, { maxLength: 6 }), path, (paths, asked) => {
-        const there = paths.some((each) => each === asked || each.startsWith(`${asked}/`));
-        const names = removed(paths);
-        expect(names?.include(asked) ?? false).toBe(there);
-        expect(RemovedNames.from(names?.packed() ?? '').include(asked)).toBe(there);
+      fc.property(fc.array(path, { maxLength: 6 }), path, (paths, query) => {
+        const existed = paths.some(
+          (candidate) => candidate === query || candidate.startsWith(`${query}/`),
+        );
+        const names = removeDirectoryWith(paths);
+        expect(names?.include(query) ?? false).toBe(existed);
+        expect(RemovedNames.from(names?.packed() ?? '').include(query)).toBe(existed);
       }),
       { numRuns: 1_000 },
     );
   });
 
   it('does not match the same name in a sibling directory', () => {
-    expect(removed(['a/d', 'y/c'])?.include('a/c')).toBe(false);
-    expect(removed(['a/d', 'y/c'])?.include('y/c')).toBe(true);
+    expect(removeDirectoryWith(['a/d', 'y/c'])?.include('a/c')).toBe(false);
+    expect(removeDirectoryWith(['a/d', 'y/c'])?.include('y/c')).toBe(true);
   });
 
   it('is not created for an empty directory', () => {

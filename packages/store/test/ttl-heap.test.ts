@@ -4,7 +4,7 @@ import { TreeNode } from '../src/node.js';
 import type { TtlEntry } from '../src/node.js';
 import { TtlHeap } from '../src/ttl-heap.js';
 
-function nodeOf(createdIndex: number): TreeNode {
+function createNode(createdIndex: number): TreeNode {
   return new TreeNode(`n${createdIndex}`, undefined, '', createdIndex, 0);
 }
 
@@ -28,10 +28,10 @@ describe('TtlHeap', () => {
       fc.property(fc.array(change, { maxLength: 80, size: 'max' }), (changes) => {
         const heap = new TtlHeap();
         const entries: TtlEntry[] = [];
-        for (const [number, { kind, which, expiration }] of changes.entries()) {
-          const entry = entries[which % Math.max(1, entries.length)];
+        for (const [i, { kind, which: entryIndex, expiration }] of changes.entries()) {
+          const entry = entries[entryIndex % Math.max(1, entries.length)];
           if (kind === 'add' || entry === undefined) {
-            entries.push(heap.add(nodeOf(number), expiration));
+            entries.push(heap.add(createNode(i), expiration));
           } else if (kind === 'move') {
             entry.expiration = expiration;
             heap.reorder(entry);
@@ -62,7 +62,7 @@ describe('TtlHeap', () => {
 
   it('keeps the expiration of a removed entry readable', () => {
     const heap = new TtlHeap();
-    const entry = heap.add(nodeOf(1), 55);
+    const entry = heap.add(createNode(1), 55);
     heap.remove(entry);
 
     expect([entry.expiration, entry.slot, heap.size]).toEqual([55, -1, 0]);

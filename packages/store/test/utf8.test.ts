@@ -56,7 +56,7 @@ describe('UTF-8', () => {
     ['a lead byte followed by ASCII', [0xc3, 0x61]],
     ['a code point above U+10FFFF', [0xf4, 0x90, 0x80, 0x80]],
     ['a byte that UTF-8 never uses', [0xff]],
-  ])('rejects %s', (_name, bytes) => {
+  ])('rejects %s', (_label, bytes) => {
     expect(decode(bytes)).toBeUndefined();
   });
 });

@@ -5,15 +5,15 @@ import { expect, it, vi } from 'vitest';
 import type * as Hub from '../src/watch-hub.js';
 import { remove, set } from './commands.js';
 
-const seen = vi.hoisted(() => ({ looks: 0 }));
+const counter = vi.hoisted(() => ({ looks: 0 }));
 
 vi.mock('../src/watch-hub.js', async (original) => {
   const hub = await original<typeof Hub>();
   const HubWatcher = new Proxy(hub.HubWatcher, {
-    construct: (target, given: ConstructorParameters<typeof hub.HubWatcher>) =>
-      new Proxy(new target(...given), {
+    construct: (target, args: ConstructorParameters<typeof hub.HubWatcher>) =>
+      new Proxy(new target(...args), {
         get(watcher, name) {
-          seen.looks += 1;
+          counter.looks += 1;
           return Reflect.get(watcher, name) as unknown;
         },
       }),
@@ -23,23 +23,23 @@ vi.mock('../src/watch-hub.js', async (original) => {
 
 it('does not touch unrelated watchers on a write, however many there are', () => {
   const store = new Store();
-  let told = 0;
+  let eventCount = 0;
   const watch = (path: string, recursive: boolean): void => {
-    store.watch({ path, recursive, stream: true, sinceIndex: 0 }, () => (told += 1));
+    store.watch({ path, recursive, stream: true, sinceIndex: 0 }, () => (eventCount += 1));
   };
-  for (let number = 0; number < 5_000; number += 1) watch(`/w/${number}`, true);
-  for (let number = 0; number < 5_000; number += 1) watch('/w', false);
+  for (let i = 0; i < 5_000; i += 1) watch(`/w/${i}`, true);
+  for (let i = 0; i < 5_000; i += 1) watch('/w', false);
   watch('/w/x', true);
 
-  seen.looks = 0;
+  counter.looks = 0;
   store.apply(set('/w/other/y'));
-  expect([seen.looks, told]).toEqual([0, 0]);
+  expect([counter.looks, eventCount]).toEqual([0, 0]);
 
   store.apply(set('/w/x/y'));
-  expect(told).toBe(1);
-  expect(seen.looks).toBeGreaterThan(0);
-  expect(seen.looks).toBeLessThan(10);
+  expect(eventCount).toBe(1);
+  expect(counter.looks).toBeGreaterThan(0);
+  expect(counter.looks).toBeLessThan(10);
 
   store.apply(remove('/w'));
-  expect(told).toBe(5_002);
+  expect(eventCount).toBe(5_002);
 });

@@ -3,31 +3,35 @@ import type { Event } from '@corral/store';
 import { describe, expect, it } from 'vitest';
 import { set, snapshotOf } from './commands.js';
 
-function listen(store: Store, path: string, more: { stream?: boolean; since?: number } = {}) {
-  const heard: Event[] = [];
+function startWatch(
+  store: Store,
+  path: string,
+  options: { stream?: boolean; since?: number } = {},
+) {
+  const received: Event[] = [];
   const state = { lost: 0 };
   const result = store.watch(
-    { path, recursive: true, stream: more.stream ?? true, sinceIndex: more.since ?? 0 },
-    (event) => heard.push(event),
+    { path, recursive: true, stream: options.stream ?? true, sinceIndex: options.since ?? 0 },
+    (event) => received.push(event),
     () => (state.lost += 1),
   );
   if (!result.ok) throw new Error(`watch rejected: ${result.error.cause}`);
-  return { heard, state, close: () => result.watcher.close(), watcher: result.watcher };
+  return { heard: received, state, close: () => result.watcher.close(), watcher: result.watcher };
 }
 
-function indexes(heard: readonly Event[]): number[] {
-  return heard.map((event) => event.storeIndex);
+function indexes(received: readonly Event[]): number[] {
+  return received.map((event) => event.storeIndex);
 }
 
 describe('a watcher', () => {
   it('can close itself and other watchers from its listener', () => {
     const store = new Store();
-    const heard: string[] = [];
+    const received: string[] = [];
     const closers: (() => void)[] = [];
     for (const name of ['first', 'second', 'third']) {
       const options = { path: '/a', recursive: false, stream: true, sinceIndex: 0 };
       const result = store.watch(options, () => {
-        heard.push(name);
+        received.push(name);
         for (const close of closers) close();
       });
       if (result.ok) closers.push(() => result.watcher.close());
@@ -35,23 +39,23 @@ describe('a watcher', () => {
     store.apply(set('/a'));
     store.apply(set('/a'));
 
-    expect(heard).toEqual(['first']);
+    expect(received).toEqual(['first']);
     expect(store.stats().watchers).toBe(0);
   });
 
   it('is notified after the store has changed', () => {
     const store = new Store();
-    const seen: number[] = [];
+    const observedIndexes: number[] = [];
     const options = { path: '/a', recursive: false, stream: true, sinceIndex: 0 };
-    store.watch(options, () => seen.push(store.index));
+    store.watch(options, () => observedIndexes.push(store.index));
     store.apply(set('/a'));
 
-    expect(seen).toEqual([1]);
+    expect(observedIndexes).toEqual([1]);
   });
 });
 
 describe('watchers during a restore', () => {
-  function pair(historyMax: number): { leader: Store; follower: Store } {
+  function createStores(historyMax: number): { leader: Store; follower: Store } {
     const leader = new Store({ historyMax });
     const follower = new Store({ historyMax });
     for (const store of [leader, follower]) store.apply(set('/k', '1'));
@@ -59,48 +63,48 @@ describe('watchers during a restore', () => {
   }
 
   it('delivers missed events once and continues without a gap', () => {
-    const { leader, follower } = pair(10);
-    const stream = listen(follower, '/k', { since: 1 });
-    const future = listen(follower, '/k', { since: 4 });
-    const once = listen(follower, '/k', { stream: false });
-    const other = listen(follower, '/other');
+    const { leader, follower } = createStores(10);
+    const streaming = startWatch(follower, '/k', { since: 1 });
+    const fromFuture = startWatch(follower, '/k', { since: 4 });
+    const oneShot = startWatch(follower, '/k', { stream: false });
+    const unrelated = startWatch(follower, '/other');
     for (const value of ['2', '3', '4']) leader.apply(set('/k', value));
 
     follower.restore(snapshotOf(leader));
     follower.apply(set('/k', '5'));
 
-    expect(indexes(stream.heard)).toEqual([1, 2, 3, 4, 5]);
-    expect(indexes(future.heard)).toEqual([4, 5]);
-    expect(indexes(once.heard)).toEqual([2]);
-    expect(other.heard).toEqual([]);
+    expect(indexes(streaming.heard)).toEqual([1, 2, 3, 4, 5]);
+    expect(indexes(fromFuture.heard)).toEqual([4, 5]);
+    expect(indexes(oneShot.heard)).toEqual([2]);
+    expect(unrelated.heard).toEqual([]);
     expect(follower.stats().watchers).toBe(3);
   });
 
   it('closes watchers that would miss events, and calls onLost', () => {
-    const { leader, follower } = pair(3);
-    const past = listen(follower, '/k');
-    const future = listen(follower, '/k', { since: 9 });
-    const silent: number[] = [];
+    const { leader, follower } = createStores(3);
+    const overtaken = startWatch(follower, '/k');
+    const fromFuture = startWatch(follower, '/k', { since: 9 });
+    const withoutOnLost: number[] = [];
     const options = { path: '/k', recursive: false, stream: true, sinceIndex: 0 };
-    follower.watch(options, (event) => silent.push(event.storeIndex));
+    follower.watch(options, (event) => withoutOnLost.push(event.storeIndex));
     for (const value of ['2', '3', '4', '5', '6']) leader.apply(set('/k', value));
 
     follower.restore(snapshotOf(leader));
 
-    expect([past.state.lost, past.heard]).toEqual([1, []]);
-    expect([future.state.lost, future.heard]).toEqual([0, []]);
-    expect(silent).toEqual([4, 5, 6]);
+    expect([overtaken.state.lost, overtaken.heard]).toEqual([1, []]);
+    expect([fromFuture.state.lost, fromFuture.heard]).toEqual([0, []]);
+    expect(withoutOnLost).toEqual([4, 5, 6]);
     expect(follower.stats().watchers).toBe(2);
   });
 
   it('does not redeliver indexes after a restore to an older index', () => {
-    const { leader, follower } = pair(10);
+    const { leader, follower } = createStores(10);
     follower.apply(set('/k', 'only here'));
-    const { heard } = listen(follower, '/k');
+    const { heard: received } = startWatch(follower, '/k');
 
     follower.restore(snapshotOf(leader));
     for (const value of ['2', '3']) follower.apply(set('/k', value));
 
-    expect(indexes(heard)).toEqual([3]);
+    expect(indexes(received)).toEqual([3]);
   });
 });

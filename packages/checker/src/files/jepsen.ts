@@ -10,7 +10,7 @@ export const jepsenRegister: ReadonlyMap<string, Version> = new Map([
   ['register', { value: 'nil', modifiedIndex: 0, createdIndex: 0 }],
 ]);
 
-type Event = {
+type JepsenEvent = {
   readonly process: string;
   readonly type: string;
   readonly f: string;
@@ -20,39 +20,39 @@ type Event = {
 /** Uses line numbers as timestamps, so only the order of the lines matters. */
 export function readJepsen(lines: Iterable<string>): History {
   const operations: Operation[] = [];
-  const calls = new Map<string, number>();
-  let at = 0;
+  const pendingByProcess = new Map<string, number>();
+  let lineNumber = 0;
   for (const line of lines) {
-    at += 1;
-    const event = toEvent(line);
+    lineNumber += 1;
+    const event = parseEvent(line);
     if (event === undefined) continue;
     const { process, type, f, value } = event;
     if (type === 'invoke') {
-      calls.set(process, operations.length);
+      pendingByProcess.set(process, operations.length);
       const action = toAction(f, value);
       if (action === undefined)
-        throw new HistoryFormatError(at, `unknown operation :${f} ${value}`);
+        throw new HistoryFormatError(lineNumber, `unknown operation :${f} ${value}`);
       operations.push({
         client: Number(process),
         key: 'register',
         action,
-        invokedAt: at,
+        invokedAt: lineNumber,
         returnedAt: undefined,
         outcome: { kind: 'unknown' },
       });
       continue;
     }
-    const call = calls.get(process);
-    const operation = call === undefined ? undefined : operations[call];
-    if (call === undefined || operation === undefined) {
+    const operationIndex = pendingByProcess.get(process);
+    const operation = operationIndex === undefined ? undefined : operations[operationIndex];
+    if (operationIndex === undefined || operation === undefined) {
       throw new HistoryFormatError(
-        at,
+        lineNumber,
         `process ${process} has a completion (:${type}) without an invocation`,
       );
     }
-    calls.delete(process);
+    pendingByProcess.delete(process);
     const outcome = toOutcome(operation.action, type, value);
-    operations[call] = { ...operation, returnedAt: at, outcome };
+    operations[operationIndex] = { ...operation, returnedAt: lineNumber, outcome };
   }
   return { operations, marks: [] };
 }
@@ -64,35 +64,37 @@ export function readJepsen(lines: Iterable<string>): History {
 export function* writeJepsen(history: History): Generator<string> {
   const events = history.operations.flatMap(
     ({ client, action, invokedAt, returnedAt, outcome }) => {
-      const told = fromAction(action);
-      if (told === undefined) return [];
-      const [f, asked] = told;
-      const call = { at: invokedAt, type: 'invoke', client, f, value: asked };
-      if (returnedAt === undefined) return [call];
+      const jepsenCall = fromAction(action);
+      if (jepsenCall === undefined) return [];
+      const [f, argument] = jepsenCall;
+      const invocation = { at: invokedAt, type: 'invoke', client, f, value: argument };
+      if (returnedAt === undefined) return [invocation];
       const type = { ok: 'ok', refused: 'fail', 'not-taken': 'fail', unknown: 'info' }[
         outcome.kind
       ];
-      const isAnswered = action.kind === 'get' && outcome.kind === 'ok';
-      const value = isAnswered ? toEdn(outcome.node?.value) : asked;
-      return [call, { at: returnedAt, type, client, f, value }];
+      const isSuccessfulRead = action.kind === 'get' && outcome.kind === 'ok';
+      const value = isSuccessfulRead ? toEdn(outcome.node?.value) : argument;
+      return [invocation, { at: returnedAt, type, client, f, value }];
     },
   );
-  for (const { at, type, client, f, value } of events.sort((a, b) => a.at - b.at)) {
-    const time = Math.round(at * 1e6);
-    yield `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${time}}`;
+  for (const { at: time, type, client, f, value } of events.sort((a, b) => a.at - b.at)) {
+    const timeNs = Math.round(time * 1e6);
+    yield `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${timeNs}}`;
   }
 }
 
 /** Returns undefined for lines that are not client operations, such as other log output and nemesis events. */
-function toEvent(line: string): Event | undefined {
-  const log = /^\ufeff?INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(\w+)\s+:(\w+)\s+(.*?)\s*$/.exec(line);
-  if (log !== null) {
-    const [, process = '', type = '', f = '', value = ''] = log;
+function parseEvent(line: string): JepsenEvent | undefined {
+  const logMatch = /^\ufeff?INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(\w+)\s+:(\w+)\s+(.*?)\s*$/.exec(
+    line,
+  );
+  if (logMatch !== null) {
+    const [, process = '', type = '', f = '', value = ''] = logMatch;
     return { process, type, f, value };
   }
-  const field = (name: string): string | undefined =>
+  const readField = (name: string): string | undefined =>
     new RegExp(`:${name}\\s+:?(\\[[^\\]]*\\]|"(?:[^"\\\\]|\\\\.)*"|[^\\s,}]+)`).exec(line)?.[1];
-  const [process, type, f, value = 'nil'] = ['process', 'type', 'f', 'value'].map(field);
+  const [process, type, f, value = 'nil'] = ['process', 'type', 'f', 'value'].map(readField);
   if (process === undefined || type === undefined || f === undefined) return undefined;
   return /^\d+$/.test(process) ? { process, type, f, value } : undefined;
 }
@@ -100,15 +102,15 @@ function toEvent(line: string): Event | undefined {
 function toAction(f: string, value: string): Action | undefined {
   if (f === 'read') return { kind: 'get', quorum: true };
   if (f === 'write') return { kind: 'set', value };
-  const [, before, after] = /^\[\s*(\S+?)[\s,]+(\S+?)\s*\]$/.exec(value) ?? [];
-  if (f !== 'cas' || before === undefined || after === undefined) return undefined;
-  return { kind: 'compareAndSwap', value: after, previous: { value: before } };
+  const [, expected, newValue] = /^\[\s*(\S+?)[\s,]+(\S+?)\s*\]$/.exec(value) ?? [];
+  if (f !== 'cas' || expected === undefined || newValue === undefined) return undefined;
+  return { kind: 'compareAndSwap', value: newValue, previous: { value: expected } };
 }
 
 function toOutcome(action: Action, type: string, value: string): Outcome {
   if (type === 'ok') {
-    const told = action.kind === 'get' ? value : 'value' in action ? action.value : '';
-    const node = { value: told, modifiedIndex: 0, createdIndex: 0 };
+    const resultValue = action.kind === 'get' ? value : 'value' in action ? action.value : '';
+    const node = { value: resultValue, modifiedIndex: 0, createdIndex: 0 };
     return { kind: 'ok', node, previous: undefined };
   }
   if (type !== 'fail') return { kind: 'unknown' };

@@ -30,34 +30,37 @@ export class HistoryFormatError extends Error {
   }
 }
 
-const format = 'corral-history/1';
+const formatId = 'corral-history/1';
 
 /** Yields the lines of a history file, without line endings. */
 export function* writeHistory(history: History, meta: Meta = {}): Generator<string> {
-  yield JSON.stringify({ kind: 'meta', format, ...meta });
+  yield JSON.stringify({ kind: 'meta', format: formatId, ...meta });
   const events: { at: number; text: () => string }[] = [];
   history.operations.forEach((operation, op) => {
     const { client, key, node, action, invokedAt, returnedAt, outcome } = operation;
     const isPut = 'isPut' in action;
-    const asked = { ...action, kind: undefined, isPut: undefined };
-    const call = { op, client, f: isPut ? 'put' : action.kind, key, node, in: asked };
-    events.push({ at: invokedAt, text: () => toLine(invokedAt, 'invoke', call) });
+    const input = { ...action, kind: undefined, isPut: undefined };
+    const invocation = { op, client, f: isPut ? 'put' : action.kind, key, node, in: input };
+    events.push({ at: invokedAt, text: () => toLine(invokedAt, 'invoke', invocation) });
     if (returnedAt === undefined) return;
-    const [kind, end] = endOf(outcome);
-    events.push({ at: returnedAt, text: () => toLine(returnedAt, kind, { op, client, ...end }) });
+    const [kind, completion] = toCompletion(outcome);
+    events.push({
+      at: returnedAt,
+      text: () => toLine(returnedAt, kind, { op, client, ...completion }),
+    });
   });
-  for (const { at, until, kind, text } of history.marks) {
+  for (const { at: time, until, kind, text } of history.marks) {
     const mark = {
       mark: kind,
       text,
       ...(until === undefined ? {} : { until: toNanoseconds(until) }),
     };
-    events.push({ at, text: () => toLine(at, 'mark', mark) });
+    events.push({ at: time, text: () => toLine(time, 'mark', mark) });
   }
   // At equal times, an invocation sorts before its completion, because the sort is stable and it
   // was added first.
   for (const event of events.sort((a, b) => a.at - b.at)) yield event.text();
-  yield* witnessLines(history.holds ?? [], history.watchers ?? []);
+  yield* holdAndWatcherLines(history.holds ?? [], history.watchers ?? []);
 }
 
 /** Parses the lines of a history file, skipping empty ones. Throws a HistoryFormatError for an invalid line. */
@@ -69,7 +72,7 @@ export function readHistory(lines: Iterable<string>): HistoryFile {
 
 /** Parses a history file incrementally, for files that are too large for one string. */
 export class HistoryReader {
-  #line = 0;
+  #lineNumber = 0;
   #meta: Meta | undefined;
   readonly #operations = new Map<number, Operation>();
   readonly #marks: Mark[] = [];
@@ -78,14 +81,14 @@ export class HistoryReader {
 
   /** Throws a HistoryFormatError if the line is invalid. */
   add(line: string): void {
-    this.#line += 1;
+    this.#lineNumber += 1;
     // Some editors begin a file with a byte order mark.
-    const text = this.#line === 1 ? line.replace(/^\ufeff/, '') : line;
+    const text = this.#lineNumber === 1 ? line.replace(/^\ufeff/, '') : line;
     if (text.trim() === '') return;
     const event = this.#parse(text);
     if (this.#meta === undefined) {
-      if (event['kind'] !== 'meta' || event['format'] !== format) {
-        this.#fail(`expected {"kind":"meta","format":"${format}", ...} first`);
+      if (event['kind'] !== 'meta' || event['format'] !== formatId) {
+        this.#fail(`expected {"kind":"meta","format":"${formatId}", ...} first`);
       }
       const meta = Object.entries(event).filter(([name]) => name !== 'kind' && name !== 'format');
       this.#meta = Object.fromEntries(meta) as Meta;
@@ -95,13 +98,14 @@ export class HistoryReader {
     if (kind === 'hold') this.#addHold(event);
     else if (kind === 'watcher') this.#addWatcher(event);
     else if (kind === 'change') this.#addChange(event);
-    else this.#addTimed(this.#number(event, 't') / 1e6, kind, event);
+    else this.#addTimedEvent(this.#readNumber(event, 't') / 1e6, kind, event);
   }
 
-  #addTimed(at: number, kind: unknown, event: Event): void {
-    if (kind === 'mark') this.#addMark(at, event);
-    else if (kind === 'invoke') this.#addCall(at, event);
-    else if (kind === 'ok' || kind === 'fail' || kind === 'info') this.#addEnd(at, kind, event);
+  #addTimedEvent(time: number, kind: unknown, event: JsonEvent): void {
+    if (kind === 'mark') this.#addMark(time, event);
+    else if (kind === 'invoke') this.#addInvocation(time, event);
+    else if (kind === 'ok' || kind === 'fail' || kind === 'info')
+      this.#addCompletion(time, kind, event);
     else this.#fail(`kind is ${JSON.stringify(kind)}, not invoke, ok, fail, info or mark`);
   }
 
@@ -118,125 +122,141 @@ export class HistoryReader {
     };
   }
 
-  #addMark(at: number, event: Event): void {
-    const until = event['until'] === undefined ? undefined : this.#number(event, 'until') / 1e6;
-    const kind = this.#oneOf(event, 'mark', ['fault', 'election', 'membership', 'note'] as const);
-    const text = this.#string(event, 'text');
-    this.#marks.push({ at, kind, text, ...(until === undefined ? {} : { until }) });
+  #addMark(time: number, event: JsonEvent): void {
+    const until = event['until'] === undefined ? undefined : this.#readNumber(event, 'until') / 1e6;
+    const kind = this.#readEnum(event, 'mark', [
+      'fault',
+      'election',
+      'membership',
+      'note',
+    ] as const);
+    const text = this.#readString(event, 'text');
+    this.#marks.push({ at: time, kind, text, ...(until === undefined ? {} : { until }) });
   }
 
-  #addCall(at: number, event: Event): void {
-    const op = this.#number(event, 'op');
+  #addInvocation(time: number, event: JsonEvent): void {
+    const op = this.#readNumber(event, 'op');
     if (this.#operations.has(op)) this.#fail(`operation ${op} is invoked twice`);
-    const f = this.#oneOf(event, 'f', Object.keys(valuesOf) as (keyof typeof valuesOf)[]);
+    const f = this.#readEnum(
+      event,
+      'f',
+      Object.keys(requiredInputs) as (keyof typeof requiredInputs)[],
+    );
     const kind = f === 'put' ? 'set' : f;
-    const asked = (event['in'] ?? {}) as Event;
-    for (const name of valuesOf[f]) {
-      if (asked[name] === undefined) this.#fail(`"in" of ${f} is missing "${name}"`);
+    const input = (event['in'] ?? {}) as JsonEvent;
+    for (const name of requiredInputs[f]) {
+      if (input[name] === undefined) this.#fail(`"in" of ${f} is missing "${name}"`);
     }
     this.#operations.set(op, {
-      client: this.#number(event, 'client'),
-      key: this.#string(event, 'key'),
-      ...(event['node'] === undefined ? {} : { node: this.#string(event, 'node') }),
-      action: { kind, ...asked, ...(f === 'put' ? { isPut: true } : {}) } as Action,
-      invokedAt: at,
+      client: this.#readNumber(event, 'client'),
+      key: this.#readString(event, 'key'),
+      ...(event['node'] === undefined ? {} : { node: this.#readString(event, 'node') }),
+      action: { kind, ...input, ...(f === 'put' ? { isPut: true } : {}) } as Action,
+      invokedAt: time,
       returnedAt: undefined,
       outcome: { kind: 'unknown' },
     });
   }
 
-  #addEnd(at: number, kind: 'ok' | 'fail' | 'info', event: Event): void {
-    const op = this.#number(event, 'op');
+  #addCompletion(time: number, kind: 'ok' | 'fail' | 'info', event: JsonEvent): void {
+    const op = this.#readNumber(event, 'op');
     const operation = this.#operations.get(op);
     if (operation === undefined) this.#fail(`operation ${op} completes but was never invoked`);
     if (operation.returnedAt !== undefined) this.#fail(`operation ${op} completes twice`);
-    this.#operations.set(op, { ...operation, returnedAt: at, outcome: this.#outcome(kind, event) });
+    this.#operations.set(op, {
+      ...operation,
+      returnedAt: time,
+      outcome: this.#readOutcome(kind, event),
+    });
   }
 
-  #outcome(kind: 'ok' | 'fail' | 'info', event: Event): Outcome {
+  #readOutcome(kind: 'ok' | 'fail' | 'info', event: JsonEvent): Outcome {
     if (kind === 'info') return { kind: 'unknown' };
-    const index = event['etcdIndex'] === undefined ? undefined : this.#number(event, 'etcdIndex');
+    const index =
+      event['etcdIndex'] === undefined ? undefined : this.#readNumber(event, 'etcdIndex');
     if (kind === 'fail') {
       const reasons = ['not-taken', 'not-found', 'exists', 'compare-failed'] as const;
-      const reason = this.#oneOf(event, 'err', reasons);
+      const reason = this.#readEnum(event, 'err', reasons);
       return reason === 'not-taken' ? { kind: reason } : { kind: 'refused', reason, index };
     }
     const { node, previous } = (event['out'] ?? {}) as Partial<Extract<Outcome, { kind: 'ok' }>>;
     return { kind: 'ok', node, previous, ...(index === undefined ? {} : { index }) };
   }
 
-  #addHold(event: Event): void {
-    const known = revisions.filter((name) => event[name] !== undefined);
-    const [ttl, renewedAt, leftAt, seenAt] = times.map((name) => this.#number(event, name) / 1e6);
+  #addHold(event: JsonEvent): void {
+    const presentFields = optionalRevisionFields.filter((name) => event[name] !== undefined);
+    const [ttl, renewedAt, leftAt, seenAt] = timeFields.map(
+      (name) => this.#readNumber(event, name) / 1e6,
+    );
     this.#holds.push({
-      client: this.#number(event, 'client'),
-      lock: this.#string(event, 'lock'),
-      createRevision: this.#number(event, 'createRevision'),
-      ...Object.fromEntries(known.map((name) => [name, this.#number(event, name)])),
-      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<Hold, (typeof times)[number]>),
-      ...(event['goneAt'] === undefined ? {} : { goneAt: this.#number(event, 'goneAt') / 1e6 }),
+      client: this.#readNumber(event, 'client'),
+      lock: this.#readString(event, 'lock'),
+      createRevision: this.#readNumber(event, 'createRevision'),
+      ...Object.fromEntries(presentFields.map((name) => [name, this.#readNumber(event, name)])),
+      ...({ ttl, renewedAt, leftAt, seenAt } as Pick<Hold, (typeof timeFields)[number]>),
+      ...(event['goneAt'] === undefined ? {} : { goneAt: this.#readNumber(event, 'goneAt') / 1e6 }),
     });
   }
 
-  #addWatcher(event: Event): void {
-    const name = this.#string(event, 'name');
+  #addWatcher(event: JsonEvent): void {
+    const name = this.#readString(event, 'name');
     if (this.#watchers.has(name)) this.#fail(`watcher ${name} is declared twice`);
     const { cleared } = event;
     this.#watchers.set(name, {
       name,
-      key: this.#string(event, 'key'),
+      key: this.#readString(event, 'key'),
       recursive: event['recursive'] === true,
       changes: [],
-      ...(event['from'] === undefined ? {} : { from: this.#number(event, 'from') }),
-      ...(event['until'] === undefined ? {} : { until: this.#number(event, 'until') }),
+      ...(event['from'] === undefined ? {} : { from: this.#readNumber(event, 'from') }),
+      ...(event['until'] === undefined ? {} : { until: this.#readNumber(event, 'until') }),
       ...(cleared === undefined ? {} : { cleared: cleared as readonly Cleared[] }),
     });
   }
 
-  #addChange(event: Event): void {
-    const name = this.#string(event, 'watcher');
+  #addChange(event: JsonEvent): void {
+    const name = this.#readString(event, 'watcher');
     const watcher = this.#watchers.get(name) ?? this.#fail(`unknown watcher ${name}`);
-    const value = event['value'] === undefined ? undefined : this.#string(event, 'value');
-    const [index, key] = [this.#number(event, 'index'), this.#string(event, 'key')];
+    const value = event['value'] === undefined ? undefined : this.#readString(event, 'value');
+    const [index, key] = [this.#readNumber(event, 'index'), this.#readString(event, 'key')];
     watcher.changes.push({ index, key, value });
   }
 
-  #parse(text: string): Event {
+  #parse(text: string): JsonEvent {
     try {
       const event: unknown = JSON.parse(text);
-      if (typeof event === 'object' && event !== null) return event as Event;
+      if (typeof event === 'object' && event !== null) return event as JsonEvent;
     } catch {
       // Reported below.
     }
     return this.#fail(`not a JSON object: ${text.slice(0, 60)}`);
   }
 
-  #number(event: Event, name: string): number {
+  #readNumber(event: JsonEvent, name: string): number {
     const value = event[name];
     if (typeof value !== 'number') this.#fail(`"${name}" must be a number`);
     return value;
   }
 
-  #string(event: Event, name: string): string {
+  #readString(event: JsonEvent, name: string): string {
     const value = event[name];
     if (typeof value !== 'string') this.#fail(`"${name}" must be a string`);
     return value;
   }
 
-  #oneOf<T extends string>(event: Event, name: string, values: readonly T[]): T {
+  #readEnum<T extends string>(event: JsonEvent, name: string, values: readonly T[]): T {
     const value = values.find((candidate) => candidate === event[name]);
     return value ?? this.#fail(`"${name}" must be one of ${values.join(', ')}`);
   }
 
   #fail(message: string): never {
-    throw new HistoryFormatError(this.#line, message);
+    throw new HistoryFormatError(this.#lineNumber, message);
   }
 }
 
-type Event = { readonly [name: string]: unknown };
+type JsonEvent = { readonly [name: string]: unknown };
 
 /** The fields that "in" must contain for each kind of operation. */
-const valuesOf = {
+const requiredInputs = {
   get: ['quorum'],
   set: ['value'],
   put: ['value'],
@@ -247,16 +267,19 @@ const valuesOf = {
   compareAndDelete: ['previous'],
 } as const satisfies Record<Action['kind'] | 'put', readonly string[]>;
 
-const revisions = ['heldFrom', 'lastWrite', 'goneFrom'] as const;
-const times = ['ttl', 'renewedAt', 'leftAt', 'seenAt'] as const;
+const optionalRevisionFields = ['heldFrom', 'lastWrite', 'goneFrom'] as const;
+const timeFields = ['ttl', 'renewedAt', 'leftAt', 'seenAt'] as const;
 
-function* witnessLines(holds: readonly Hold[], watchers: readonly Watcher[]): Generator<string> {
+function* holdAndWatcherLines(
+  holds: readonly Hold[],
+  watchers: readonly Watcher[],
+): Generator<string> {
   for (const hold of holds) {
-    const inNanoseconds = [...times, 'goneAt' as const].map((name) => {
+    const nanosecondEntries = [...timeFields, 'goneAt' as const].map((name) => {
       const time = hold[name];
       return [name, time === undefined ? undefined : toNanoseconds(time)];
     });
-    yield JSON.stringify({ kind: 'hold', ...hold, ...Object.fromEntries(inNanoseconds) });
+    yield JSON.stringify({ kind: 'hold', ...hold, ...Object.fromEntries(nanosecondEntries) });
   }
   for (const { changes, ...watcher } of watchers) {
     yield JSON.stringify({ kind: 'watcher', ...watcher });
@@ -266,15 +289,15 @@ function* witnessLines(holds: readonly Hold[], watchers: readonly Watcher[]): Ge
   }
 }
 
-function toLine(at: number, kind: string, rest: object): string {
-  return JSON.stringify({ t: toNanoseconds(at), kind, ...rest });
+function toLine(time: number, kind: string, rest: object): string {
+  return JSON.stringify({ t: toNanoseconds(time), kind, ...rest });
 }
 
 function toNanoseconds(milliseconds: number): number {
   return Math.round(milliseconds * 1e6);
 }
 
-function endOf(outcome: Outcome): [string, object] {
+function toCompletion(outcome: Outcome): [string, object] {
   switch (outcome.kind) {
     case 'ok': {
       const { node, previous, index } = outcome;

@@ -39,8 +39,8 @@ export function describeOutcome(operation: Operation): string {
       return index === 0 ? 'succeeded' : `got index ${index}`;
     }
     case 'refused': {
-      const at = outcome.index === undefined ? '' : ` at index ${outcome.index}`;
-      return `was refused${at}: ${refusals[outcome.reason]}`;
+      const indexSuffix = outcome.index === undefined ? '' : ` at index ${outcome.index}`;
+      return `was refused${indexSuffix}: ${rejectionMessages[outcome.reason]}`;
     }
     case 'not-taken':
       return 'failed with no effect';
@@ -72,7 +72,7 @@ export function toldIndex({ outcome }: Operation): number {
   return Math.max(outcome.node?.modifiedIndex ?? 0, outcome.index ?? 0);
 }
 
-const refusals = {
+const rejectionMessages = {
   'not-found': 'key not found',
   exists: 'key exists',
   'compare-failed': 'compare failed',
@@ -104,9 +104,9 @@ function shortAction(action: Action): string {
     case 'set':
     case 'create':
     case 'update':
-      return `${action.kind} ${short(action.value)}`;
+      return `${action.kind} ${quoteShort(action.value)}`;
     case 'compareAndSwap':
-      return `swap ${shortPrevious(action.previous)}→${short(action.value)}`;
+      return `swap ${shortPrevious(action.previous)}→${quoteShort(action.value)}`;
     case 'delete':
       return 'delete';
     case 'compareAndDelete':
@@ -120,22 +120,22 @@ function shortOutcome(action: Action, outcome: Outcome): string {
   if (outcome.kind === 'unknown') return 'no response';
   if (outcome.kind === 'not-taken') return 'no effect';
   if (outcome.kind === 'refused') {
-    return action.kind === 'get' ? 'absent' : refusals[outcome.reason];
+    return action.kind === 'get' ? 'absent' : rejectionMessages[outcome.reason];
   }
   const { node, index = 0 } = outcome;
-  const number = (node?.modifiedIndex ?? 0) || index;
-  if (action.kind !== 'get') return number === 0 ? 'ok' : `${number}`;
+  const storeIndex = (node?.modifiedIndex ?? 0) || index;
+  if (action.kind !== 'get') return storeIndex === 0 ? 'ok' : `${storeIndex}`;
   if (node === undefined) return 'absent';
   return node.modifiedIndex === 0
-    ? short(node.value)
-    : `${short(node.value)} ${node.modifiedIndex}`;
+    ? quoteShort(node.value)
+    : `${quoteShort(node.value)} ${node.modifiedIndex}`;
 }
 
 function shortPrevious({ value, modifiedIndex }: Previous): string {
-  return value === undefined ? `${modifiedIndex ?? 0}` : short(value);
+  return value === undefined ? `${modifiedIndex ?? 0}` : quoteShort(value);
 }
 
-function short(value: string): string {
+function quoteShort(value: string): string {
   return JSON.stringify(value.length > 14 ? `${value.slice(0, 12)}…` : value);
 }
 

@@ -12,27 +12,28 @@ export function lostWrites(
   history: History,
   final: ReadonlyMap<string, Version>,
 ): readonly Operation[] {
-  const removed = new Map<string, number>();
+  const lastDeleteIndex = new Map<string, number>();
   for (const operation of history.operations) {
-    if (!isRemoval(operation)) continue;
+    if (!mayHaveDeleted(operation)) continue;
     const index =
       operation.outcome.kind === 'ok' ? (operation.outcome.index ?? Infinity) : Infinity;
-    removed.set(operation.key, Math.max(index, removed.get(operation.key) ?? 0));
+    lastDeleteIndex.set(operation.key, Math.max(index, lastDeleteIndex.get(operation.key) ?? 0));
   }
   return history.operations.filter((operation) => {
     const { key, action, outcome } = operation;
     if (action.kind === 'get' || outcome.kind !== 'ok') return false;
     const index = madeIndex(operation);
-    const now = final.get(key);
-    if (now === undefined) return outcome.node !== undefined && index > (removed.get(key) ?? 0);
-    if (now.modifiedIndex !== index) return now.modifiedIndex < index;
-    return now.value !== outcome.node?.value;
+    const finalVersion = final.get(key);
+    if (finalVersion === undefined)
+      return outcome.node !== undefined && index > (lastDeleteIndex.get(key) ?? 0);
+    if (finalVersion.modifiedIndex !== index) return finalVersion.modifiedIndex < index;
+    return finalVersion.value !== outcome.node?.value;
   });
 }
 
-function isRemoval({ action, outcome }: Operation): boolean {
-  const asked = action.kind === 'delete' || action.kind === 'compareAndDelete';
-  return asked && (outcome.kind === 'ok' || outcome.kind === 'unknown');
+function mayHaveDeleted({ action, outcome }: Operation): boolean {
+  const isDelete = action.kind === 'delete' || action.kind === 'compareAndDelete';
+  return isDelete && (outcome.kind === 'ok' || outcome.kind === 'unknown');
 }
 
 export type WriteGap = {
@@ -45,7 +46,7 @@ export type WriteGap = {
 
 /** Returns the periods in which clients attempted writes but none was acknowledged, longest first. */
 export function writeGaps(history: History, count = 10): readonly WriteGap[] {
-  const tries = history.operations
+  const attempts = history.operations
     .filter(({ action }) => action.kind !== 'get')
     .map(({ invokedAt, returnedAt = invokedAt, outcome }) => {
       return { from: invokedAt, to: returnedAt, isDone: outcome.kind === 'ok' };
@@ -54,30 +55,32 @@ export function writeGaps(history: History, count = 10): readonly WriteGap[] {
   const gaps: { from: number; to: number }[] = [];
   // Walk backward in time. `earliestInvocation` is the earliest invocation among the attempts that
   // returned later.
-  let wanted = Infinity;
-  let to: number | undefined = tries[0]?.to;
-  for (const attempt of tries) {
+  let earliestInvocation = Infinity;
+  let to: number | undefined = attempts[0]?.to;
+  for (const attempt of attempts) {
     if (attempt.isDone) {
-      if (to !== undefined && wanted < Infinity)
-        gaps.push({ from: Math.max(attempt.to, wanted), to });
+      if (to !== undefined && earliestInvocation < Infinity)
+        gaps.push({ from: Math.max(attempt.to, earliestInvocation), to });
       to = attempt.to;
     }
-    wanted = Math.min(wanted, attempt.from);
+    earliestInvocation = Math.min(earliestInvocation, attempt.from);
   }
-  if (to !== undefined && wanted < Infinity) gaps.push({ from: wanted, to });
+  if (to !== undefined && earliestInvocation < Infinity)
+    gaps.push({ from: earliestInvocation, to });
   // Look up the fault only for the longest gaps, because each lookup scans all marks.
   return gaps
     .map((gap) => ({ ...gap, milliseconds: gap.to - gap.from }))
     .sort((a, b) => b.milliseconds - a.milliseconds)
     .slice(0, count)
-    .map((gap) => ({ ...gap, fault: faultOf(history.marks, gap.from, gap.to) }));
+    .map((gap) => ({ ...gap, fault: findOverlappingFault(history.marks, gap.from, gap.to) }));
 }
 
-function faultOf(marks: readonly Mark[], from: number, to: number): Mark | undefined {
-  const during = marks.filter(
-    ({ kind, at, until = at }) => kind === 'fault' && at <= to && until >= from,
+function findOverlappingFault(marks: readonly Mark[], from: number, to: number): Mark | undefined {
+  const overlapping = marks.filter(
+    ({ kind, at: startedAt, until = startedAt }) =>
+      kind === 'fault' && startedAt <= to && until >= from,
   );
-  return during.sort((a, b) => b.at - a.at)[0];
+  return overlapping.sort((a, b) => b.at - a.at)[0];
 }
 
 /** Returns the changes made by acknowledged writes. A watcher of the key must have seen each of them. */

@@ -56,27 +56,33 @@ export function checkHistory(history: History, options: CheckOptions = {}): Verd
   const { operations } = history;
   const outOfOrder = findOutOfOrder(operations);
   if (outOfOrder !== undefined) {
-    const { known, late } = outOfOrder;
-    for (const key of new Set([known.key, late.key])) {
-      const same = operations.filter((operation) => operation.key === key);
-      const verdict = checkKey(key, byCall(same), new Map(), options);
+    const { known: earlier, late: stale } = outOfOrder;
+    for (const key of new Set([earlier.key, stale.key])) {
+      const keyOperations = operations.filter((operation) => operation.key === key);
+      const verdict = checkKey(key, byCall(keyOperations), new Map(), options);
       if (typeof verdict !== 'number' && verdict.kind === 'violation') return verdict;
     }
-    return violation(tooOld(late, known), [known, late], late);
+    return createViolation(tooOld(stale, earlier), [earlier, stale], stale);
   }
-  const keys = byKey(operations);
+  const operationsByKey = groupByKey(operations);
   const floors = floorsOf(operations);
   let steps = 0;
-  for (const [key, same] of keys) {
-    const verdict = checkKey(key, same, floors, options);
+  for (const [key, keyOperations] of operationsByKey) {
+    const verdict = checkKey(key, keyOperations, floors, options);
     if (typeof verdict !== 'number') return verdict;
     steps += verdict;
   }
-  let open = 0;
+  let unknownWrites = 0;
   for (const { outcome, action } of operations) {
-    if (outcome.kind === 'unknown' && action.kind !== 'get') open += 1;
+    if (outcome.kind === 'unknown' && action.kind !== 'get') unknownWrites += 1;
   }
-  return { kind: 'linearizable', operations: operations.length, keys: keys.size, open, steps };
+  return {
+    kind: 'linearizable',
+    operations: operations.length,
+    keys: operationsByKey.size,
+    open: unknownWrites,
+    steps,
+  };
 }
 
 /** Returns the number of search steps if the key is linearizable, and otherwise the verdict. */
@@ -89,41 +95,47 @@ function checkKey(
   const options = { committed, initial: initial?.get(key) };
   const problem = compile(operations, options);
   if (problem.kind === 'contradiction') {
-    return contradiction(problem, operations, options);
+    return explainContradiction(problem, operations, options);
   }
-  const found = search(problem, stepsMax);
-  if (found.kind === 'unknown') return { kind: 'unknown', key, steps: found.steps };
-  if (found.kind === 'none') {
-    const { reason, operations: part, impossible } = explain(operations, found, options);
-    const order = found.order.map((step) => step.operation);
-    return { ...violation(reason, part, impossible), order, before: versionOf(found.state) };
+  const result = search(problem, stepsMax);
+  if (result.kind === 'unknown') return { kind: 'unknown', key, steps: result.steps };
+  if (result.kind === 'none') {
+    const { reason, operations: subset, impossible } = explain(operations, result, options);
+    const order = result.order.map((step) => step.operation);
+    return {
+      ...createViolation(reason, subset, impossible),
+      order,
+      before: versionOf(result.state),
+    };
   }
-  if (floors.size === 0) return found.steps;
+  if (floors.size === 0) return result.steps;
   for (const read of operations) {
     const floor = floors.get(read);
     const reason = floor === undefined ? undefined : judgePlainRead(read, floor, problem);
-    if (reason !== undefined) return violation(reason, [read], read);
+    if (reason !== undefined) return createViolation(reason, [read], read);
   }
-  return found.steps;
+  return result.steps;
 }
 
 /** Linearizes all other operations, to show the state of the key at the point of the impossible one. */
-function contradiction(
-  { reason, operations: part }: Contradiction,
+function explainContradiction(
+  { reason, operations: subset }: Contradiction,
   operations: readonly Operation[],
   options: CompileOptions,
 ): Violation {
-  const impossible = part.at(-1) as Operation;
-  const found = violation(reason, part, impossible);
-  const others = compile(
+  const impossible = subset.at(-1) as Operation;
+  const violation = createViolation(reason, subset, impossible);
+  const problemWithoutImpossible = compile(
     operations.filter((operation) => operation !== impossible),
     options,
   );
-  if (others.kind === 'contradiction') return found;
-  const { order: steps } = search(others, 1_000_000);
-  const end = steps.findIndex(({ call }) => call > (impossible.returnedAt ?? impossible.invokedAt));
+  if (problemWithoutImpossible.kind === 'contradiction') return violation;
+  const { order: steps } = search(problemWithoutImpossible, 1_000_000);
+  const end = steps.findIndex(
+    ({ call: start }) => start > (impossible.returnedAt ?? impossible.invokedAt),
+  );
   const order = steps.slice(0, end < 0 ? undefined : end).map((step) => step.operation);
-  return { ...found, order, before: lastVersion(order) };
+  return { ...violation, order, before: lastVersion(order) };
 }
 
 function lastVersion(order: readonly Operation[]): Version | undefined {
@@ -133,7 +145,7 @@ function lastVersion(order: readonly Operation[]): Version | undefined {
   );
 }
 
-function violation(
+function createViolation(
   reason: string,
   operations: readonly Operation[],
   impossible: Operation,
@@ -143,19 +155,20 @@ function violation(
 }
 
 /** Groups the operations by key, each group in invocation order. */
-function byKey(operations: readonly Operation[]): Map<string, Operation[]> {
-  const keys = new Map<string, Operation[]>();
-  let last = -Infinity;
-  let sorted = true;
+function groupByKey(operations: readonly Operation[]): Map<string, Operation[]> {
+  const operationsByKey = new Map<string, Operation[]>();
+  let lastInvokedAt = -Infinity;
+  let isSorted = true;
   for (const operation of operations) {
-    sorted &&= operation.invokedAt >= last;
-    last = operation.invokedAt;
-    const same = keys.get(operation.key);
-    if (same === undefined) keys.set(operation.key, [operation]);
-    else same.push(operation);
+    isSorted &&= operation.invokedAt >= lastInvokedAt;
+    lastInvokedAt = operation.invokedAt;
+    const keyOperations = operationsByKey.get(operation.key);
+    if (keyOperations === undefined) operationsByKey.set(operation.key, [operation]);
+    else keyOperations.push(operation);
   }
-  if (!sorted) {
-    for (const [key, same] of keys) keys.set(key, byCall(same));
+  if (!isSorted) {
+    for (const [key, keyOperations] of operationsByKey)
+      operationsByKey.set(key, byCall(keyOperations));
   }
-  return keys;
+  return operationsByKey;
 }

@@ -60,68 +60,68 @@ export function compile(
 
 class Compiler {
   readonly #options: CompileOptions;
-  readonly #seen = new Map<number, Seen>();
+  readonly #versions = new Map<number, Seen>();
   readonly #steps: Step[] = [];
-  readonly #unplaced: Step[] = [];
+  readonly #unindexedWrites: Step[] = [];
   #contradiction: Contradiction | undefined;
 
   constructor(options: CompileOptions) {
     this.#options = options;
     const { initial } = options;
-    if (initial !== undefined) this.#see(initial, undefined);
+    if (initial !== undefined) this.#observe(initial, undefined);
   }
 
   add(operation: Operation): void {
     const { outcome, action } = operation;
-    const given = this.#options.judged?.has(operation) === false;
+    const isAssumed = this.#options.judged?.has(operation) === false;
     if (outcome.kind === 'not-taken') return;
     if (outcome.kind === 'unknown') {
-      if (action.kind !== 'get') this.#addOpen(operation, action, given);
+      if (action.kind !== 'get') this.#addUnknownWrite(operation, action, isAssumed);
       return;
     }
     const isRead = action.kind === 'get' || outcome.kind === 'refused';
-    if (isRead && given) return;
+    if (isRead && isAssumed) return;
     // A non-quorum read that returned no version is checked in `non-quorum-reads.ts` instead.
     const hasIndex = outcome.kind === 'ok' && (outcome.node?.modifiedIndex ?? 0) > 0;
     if (action.kind === 'get' && !action.quorum && !hasIndex) return;
     const step = new Step(operation, operation.invokedAt, operation.returnedAt ?? Number.MAX_VALUE);
-    if (outcome.kind === 'refused') askRefusal(step, action, outcome);
-    else if (action.kind === 'get') this.#askRead(step, action.quorum, outcome);
-    else if (this.#askWrite(step, action, outcome, given)) return;
+    if (outcome.kind === 'refused') constrainByRejection(step, action, outcome);
+    else if (action.kind === 'get') this.#constrainRead(step, action.quorum, outcome);
+    else if (this.#constrainWrite(step, action, outcome, isAssumed)) return;
     this.#steps.push(step);
   }
 
   finish(): Problem | Contradiction {
     if (this.#contradiction !== undefined) return this.#contradiction;
     const { initial } = this.#options;
-    const seen = [...this.#seen.values()];
-    if (!isSorted(seen)) seen.sort((a, b) => a.index - b.index);
-    if (initial !== undefined && seen[0]?.index === initial.modifiedIndex) seen.shift();
-    if (this.#options.part === true) return partOf(this.#steps, seen);
-    const unplaced = placeByValue(this.#unplaced, seen);
-    if (!Array.isArray(unplaced)) return nobodyWrote(unplaced);
-    const steps = number(this.#steps);
+    const versions = [...this.#versions.values()];
+    if (!isSorted(versions)) versions.sort((a, b) => a.index - b.index);
+    if (initial !== undefined && versions[0]?.index === initial.modifiedIndex) versions.shift();
+    if (this.#options.part === true) return createSubsetProblem(this.#steps, versions);
+    const unindexedWrites = placeByValue(this.#unindexedWrites, versions);
+    if (!Array.isArray(unindexedWrites)) return unwrittenVersionContradiction(unindexedWrites);
+    const steps = assignPositions(this.#steps);
     return {
       kind: 'problem',
       steps,
-      seen,
-      loose: unplaced.some((step) => step.end !== Infinity),
-      open: groupAlike(unplaced, steps, seen),
+      seen: versions,
+      loose: unindexedWrites.some((step) => step.end !== Infinity),
+      open: groupAlike(unindexedWrites, steps, versions),
       initial,
     };
   }
 
-  #addOpen(operation: Operation, action: Write, given: boolean): void {
+  #addUnknownWrite(operation: Operation, action: Write, isAssumed: boolean): void {
     const committed = this.#options.committed?.(operation);
     if (committed === 'never') return;
-    const step = new Step(operation, given ? -Infinity : operation.invokedAt, Infinity);
+    const step = new Step(operation, isAssumed ? -Infinity : operation.invokedAt, Infinity);
     setEffect(step, action);
-    if (!given) askAction(step, action);
-    if (committed === undefined) this.#unplaced.push(step);
-    else this.#make(step, committed, 0, given);
+    if (!isAssumed) constrainByAction(step, action);
+    if (committed === undefined) this.#unindexedWrites.push(step);
+    else this.#recordWrite(step, committed, 0, isAssumed);
   }
 
-  #askRead(step: Step, quorum: boolean, outcome: Answer): void {
+  #constrainRead(step: Step, quorum: boolean, outcome: OkOutcome): void {
     const { node } = outcome;
     if (node === undefined) {
       step.presence = 'absent';
@@ -129,7 +129,7 @@ class Compiler {
       step.presence = 'present';
       step.value = node.value;
     } else {
-      this.#see(node, step.operation);
+      this.#observe(node, step.operation);
       if (quorum) step.index = node.modifiedIndex;
       else step.reached = node.modifiedIndex;
     }
@@ -137,39 +137,44 @@ class Compiler {
   }
 
   /** Returns true if the write is only assumed, and so needs no step in the search. */
-  #askWrite(step: Step, action: Write, outcome: Answer, given: boolean): boolean {
+  #constrainWrite(step: Step, action: Write, outcome: OkOutcome, isAssumed: boolean): boolean {
     const { node, previous } = outcome;
     setEffect(step, action);
     if (node !== undefined && node.value !== step.newValue) {
-      const [asked, told] = [step.newValue ?? '', node.value].map((text) => JSON.stringify(text));
-      this.#contradict(`a write of ${asked} returned the value ${told}`, [step.operation]);
+      const [requestedValue, returnedValue] = [step.newValue ?? '', node.value].map((text) =>
+        JSON.stringify(text),
+      );
+      this.#reportContradiction(
+        `a write of ${requestedValue} returned the value ${returnedValue}`,
+        [step.operation],
+      );
     }
-    if (given) {
+    if (isAssumed) {
       step.call = -Infinity;
       step.end = Infinity;
     } else {
-      askAction(step, action);
+      constrainByAction(step, action);
       if (step.index !== 0) {
         const compared = { value: step.value, modifiedIndex: step.index, createdIndex: 0 };
-        this.#see(compared, step.operation);
+        this.#observe(compared, step.operation);
       }
-      if (previous !== undefined) this.#askPrevious(step, previous);
+      if (previous !== undefined) this.#constrainPrevious(step, previous);
     }
     const index = (node?.modifiedIndex ?? 0) || (outcome.index ?? 0);
-    if (index === 0) this.#unplaced.push(step);
-    else this.#make(step, index, node?.createdIndex ?? 0, given);
-    return given;
+    if (index === 0) this.#unindexedWrites.push(step);
+    else this.#recordWrite(step, index, node?.createdIndex ?? 0, isAssumed);
+    return isAssumed;
   }
 
-  #askPrevious(step: Step, previous: Version): void {
+  #constrainPrevious(step: Step, previous: Version): void {
     step.presence = 'present';
     if (previous.modifiedIndex === 0) {
       step.value ??= previous.value;
       return;
     }
-    this.#see(previous, step.operation);
+    this.#observe(previous, step.operation);
     if (step.index !== 0 && step.index !== previous.modifiedIndex) {
-      this.#contradict(
+      this.#reportContradiction(
         `the compare with index ${step.index} succeeded, but the response reports ` +
           `index ${previous.modifiedIndex} as the previous index`,
         [step.operation],
@@ -179,106 +184,124 @@ class Compiler {
   }
 
   /** Records that `step` wrote the version with this `index`. */
-  #make(step: Step, index: number, createdIndex: number, given: boolean): void {
-    const created = createdIndex === 0 && step.effect === 'renew' ? index : createdIndex;
-    const removed = step.effect === 'remove';
-    const version = removed
-      ? this.#seeRemoval(index, step.operation)
-      : this.#see(
-          { value: step.newValue ?? '', modifiedIndex: index, createdIndex: created },
+  #recordWrite(step: Step, index: number, createdIndex: number, isAssumed: boolean): void {
+    const effectiveCreatedIndex =
+      createdIndex === 0 && step.effect === 'renew' ? index : createdIndex;
+    const isDeletion = step.effect === 'remove';
+    const version = isDeletion
+      ? this.#observeDeletion(index, step.operation)
+      : this.#observe(
+          { value: step.newValue ?? '', modifiedIndex: index, createdIndex: effectiveCreatedIndex },
           step.operation,
         );
-    const isEither = removed || step.effect === 'put';
-    if (!isEither && created !== 0 && (created === index) !== (step.effect === 'renew')) {
-      this.#contradict(
+    const mayCreateOrUpdate = isDeletion || step.effect === 'put';
+    if (
+      !mayCreateOrUpdate &&
+      effectiveCreatedIndex !== 0 &&
+      (effectiveCreatedIndex === index) !== (step.effect === 'renew')
+    ) {
+      this.#reportContradiction(
         step.effect === 'renew'
-          ? `a write that creates or replaces the key returned the createdIndex ${created} instead of its own index ` +
+          ? `a write that creates or replaces the key returned the createdIndex ${effectiveCreatedIndex} instead of its own index ` +
               '(record a write of the v3 API as "put")'
           : 'a write that updates an existing key returned its own index as the createdIndex',
         [step.operation],
       );
     }
     if (version.maker !== undefined || version.given) {
-      const other = version.maker?.operation ?? version.witness;
-      this.#contradict(`two writes both returned index ${index}`, [
-        ...(other === undefined ? [] : [other]),
+      const otherWrite = version.maker?.operation ?? version.witness;
+      this.#reportContradiction(`two writes both returned index ${index}`, [
+        ...(otherWrite === undefined ? [] : [otherWrite]),
         step.operation,
       ]);
     }
     step.placed = true;
-    if (given) version.given = true;
+    if (isAssumed) version.given = true;
     else version.maker = step;
   }
 
-  #see(told: Told, witness: Operation | undefined): Seen {
-    const { modifiedIndex: index, createdIndex, value } = told;
-    const known = this.#seen.get(index);
-    const before = this.#options.initial?.modifiedIndex ?? 0;
-    if (createdIndex > before && createdIndex !== index && !this.#seen.has(createdIndex)) {
+  #observe(observed: Observation, observer: Operation | undefined): Seen {
+    const { modifiedIndex: index, createdIndex, value } = observed;
+    const existing = this.#versions.get(index);
+    const initialIndex = this.#options.initial?.modifiedIndex ?? 0;
+    if (
+      createdIndex > initialIndex &&
+      createdIndex !== index &&
+      !this.#versions.has(createdIndex)
+    ) {
       // The createdIndex implies a creating write, which no other response may have shown.
-      this.#seen.set(createdIndex, newSeen(createdIndex, createdIndex, undefined, witness));
+      this.#versions.set(
+        createdIndex,
+        createVersion(createdIndex, createdIndex, undefined, observer),
+      );
     }
-    if (known !== undefined) {
-      this.#compare(known, told, witness);
-      if (known.createdIndex === 0) known.createdIndex = createdIndex;
-      known.value ??= value;
-      return known;
+    if (existing !== undefined) {
+      this.#checkConsistent(existing, observed, observer);
+      if (existing.createdIndex === 0) existing.createdIndex = createdIndex;
+      existing.value ??= value;
+      return existing;
     }
-    const version = newSeen(index, createdIndex, value, witness);
-    this.#seen.set(index, version);
+    const version = createVersion(index, createdIndex, value, observer);
+    this.#versions.set(index, version);
     return version;
   }
 
-  #seeRemoval(index: number, witness: Operation): Seen {
-    const known = this.#seen.get(index);
-    if (known === undefined) {
-      const version = newSeen(index, 0, undefined, witness);
+  #observeDeletion(index: number, observer: Operation): Seen {
+    const existing = this.#versions.get(index);
+    if (existing === undefined) {
+      const version = createVersion(index, 0, undefined, observer);
       version.removed = true;
-      this.#seen.set(index, version);
+      this.#versions.set(index, version);
       return version;
     }
-    if (!known.removed) {
-      this.#contradict(
+    if (!existing.removed) {
+      this.#reportContradiction(
         `index ${index} was returned for both a deletion and a value`,
-        both(known.witness, witness),
+        definedOperations(existing.witness, observer),
       );
     }
-    return known;
+    return existing;
   }
 
-  #compare(known: Seen, told: Told, witness: Operation | undefined): void {
-    const { modifiedIndex: index, createdIndex, value } = told;
-    const operations = both(known.witness, witness);
-    if (known.removed) {
-      this.#contradict(`index ${index} was returned for both a deletion and a value`, operations);
-    } else if (known.value !== undefined && value !== undefined && known.value !== value) {
-      const values = `${JSON.stringify(known.value)} and ${JSON.stringify(value)}`;
-      this.#contradict(`index ${index} was seen with two values, ${values}`, operations);
+  #checkConsistent(existing: Seen, observed: Observation, observer: Operation | undefined): void {
+    const { modifiedIndex: index, createdIndex, value } = observed;
+    const operations = definedOperations(existing.witness, observer);
+    if (existing.removed) {
+      this.#reportContradiction(
+        `index ${index} was returned for both a deletion and a value`,
+        operations,
+      );
+    } else if (existing.value !== undefined && value !== undefined && existing.value !== value) {
+      const values = `${JSON.stringify(existing.value)} and ${JSON.stringify(value)}`;
+      this.#reportContradiction(`index ${index} was seen with two values, ${values}`, operations);
     } else if (
-      known.createdIndex !== 0 &&
+      existing.createdIndex !== 0 &&
       createdIndex !== 0 &&
-      known.createdIndex !== createdIndex
+      existing.createdIndex !== createdIndex
     ) {
-      const two = `${known.createdIndex} and ${createdIndex}`;
-      this.#contradict(`index ${index} was seen with two createdIndex values, ${two}`, operations);
+      const createdIndexes = `${existing.createdIndex} and ${createdIndex}`;
+      this.#reportContradiction(
+        `index ${index} was seen with two createdIndex values, ${createdIndexes}`,
+        operations,
+      );
     }
   }
 
-  #contradict(reason: string, operations: readonly Operation[]): void {
+  #reportContradiction(reason: string, operations: readonly Operation[]): void {
     this.#contradiction ??= { kind: 'contradiction', reason, operations };
   }
 }
 
 type Write = Exclude<Action, { kind: 'get' }>;
-type Answer = Extract<Outcome, { kind: 'ok' }>;
-type Told = Omit<Version, 'value'> & { readonly value: string | undefined };
-type Refusal = Extract<Outcome, { kind: 'refused' }>;
+type OkOutcome = Extract<Outcome, { kind: 'ok' }>;
+type Observation = Omit<Version, 'value'> & { readonly value: string | undefined };
+type RejectedOutcome = Extract<Outcome, { kind: 'refused' }>;
 
-function newSeen(
+function createVersion(
   index: number,
   createdIndex: number,
   value: string | undefined,
-  witness: Operation | undefined,
+  observer: Operation | undefined,
 ): Seen {
   return {
     index,
@@ -287,19 +310,22 @@ function newSeen(
     removed: false,
     maker: undefined,
     given: false,
-    witness,
+    witness: observer,
   };
 }
 
-function both(one: Operation | undefined, other: Operation | undefined): Operation[] {
-  return [one, other].filter((operation) => operation !== undefined);
+function definedOperations(
+  first: Operation | undefined,
+  second: Operation | undefined,
+): Operation[] {
+  return [first, second].filter((operation) => operation !== undefined);
 }
 
-function isSorted(seen: readonly Seen[]): boolean {
-  let last = 0;
-  for (const { index } of seen) {
-    if (index < last) return false;
-    last = index;
+function isSorted(versions: readonly Seen[]): boolean {
+  let lastIndex = 0;
+  for (const { index } of versions) {
+    if (index < lastIndex) return false;
+    lastIndex = index;
   }
   return true;
 }
@@ -314,7 +340,7 @@ function setEffect(step: Step, action: Write): void {
 }
 
 /** Records the state that the key must have for `action` to succeed. */
-function askAction(step: Step, action: Write): void {
+function constrainByAction(step: Step, action: Write): void {
   if (action.kind === 'set') return;
   step.presence = action.kind === 'create' ? 'absent' : 'present';
   if (action.kind === 'compareAndSwap' || action.kind === 'compareAndDelete') {
@@ -323,20 +349,20 @@ function askAction(step: Step, action: Write): void {
   }
 }
 
-function askRefusal(step: Step, action: Action, outcome: Refusal): void {
+function constrainByRejection(step: Step, action: Action, outcome: RejectedOutcome): void {
   step.presence = outcome.reason === 'not-found' ? 'absent' : 'present';
   step.judgedAt = outcome.index ?? 0;
   if (outcome.reason === 'compare-failed' && 'previous' in action) step.unlike = action.previous;
 }
 
-function number(steps: Step[]): Step[] {
-  steps.forEach((step, place) => (step.place = place));
+function assignPositions(steps: Step[]): Step[] {
+  steps.forEach((step, position) => (step.place = position));
   return steps;
 }
 
 /** Builds a problem that checks only the order of indexes. */
-function partOf(all: readonly Step[], seen: Seen[]): Problem {
-  const steps = all.filter((step) =>
+function createSubsetProblem(allSteps: readonly Step[], versions: Seen[]): Problem {
+  const steps = allSteps.filter((step) =>
     step.effect === 'none' ? step.index + step.judgedAt + step.reached > 0 : step.placed,
   );
   for (const step of steps) {
@@ -344,18 +370,18 @@ function partOf(all: readonly Step[], seen: Seen[]): Problem {
     step.value = undefined;
     step.unlike = undefined;
   }
-  for (const version of seen) version.given = version.maker === undefined;
+  for (const version of versions) version.given = version.maker === undefined;
   return {
     kind: 'problem',
-    steps: number(steps),
-    seen,
+    steps: assignPositions(steps),
+    seen: versions,
     loose: false,
     open: [],
     initial: undefined,
   };
 }
 
-function nobodyWrote(version: Seen): Contradiction {
+function unwrittenVersionContradiction(version: Seen): Contradiction {
   const value = version.value === undefined ? 'something' : JSON.stringify(version.value);
   return {
     kind: 'contradiction',

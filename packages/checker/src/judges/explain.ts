@@ -18,57 +18,66 @@ export type Explanation = {
 /** Explains why the search over all operations on a key, whose outcome is `result`, found no valid order. */
 export function explain(
   operations: readonly Operation[],
-  found: Found,
+  result: Found,
   options: CompileOptions,
 ): Explanation {
-  const order = found.order.map((step) => step.operation);
-  const done = new Set(order);
-  const last = found.stuck.end;
-  const index = found.stuck.index + found.stuck.reached;
+  const order = result.order.map((step) => step.operation);
+  const linearized = new Set(order);
+  const blockedEnd = result.stuck.end;
+  const index = result.stuck.index + result.stuck.reached;
   // Include the write that the blocked operation observed, even if it was invoked later.
-  const isSeen = (operation: Operation): boolean => index > 0 && madeIndex(operation) === index;
-  const called = operations.filter((operation) => {
-    return operation.invokedAt <= last || isSeen(operation);
+  const isObservedWrite = (operation: Operation): boolean =>
+    index > 0 && madeIndex(operation) === index;
+  const invoked = operations.filter((operation) => {
+    return operation.invokedAt <= blockedEnd || isObservedWrite(operation);
   });
-  const next = called.filter((operation) => !done.has(operation));
-  const byPart = (part: readonly Operation[]): Problem | undefined =>
-    asProblem(compile(byCall(part), { part: true }));
+  const remaining = invoked.filter((operation) => !linearized.has(operation));
+  const compileSubset = (subset: readonly Operation[]): Problem | undefined =>
+    asProblem(compile(byCall(subset), { part: true }));
   for (let size = 16; ; size *= 16) {
-    const near = [...order.slice(-size), ...next];
-    if (!isPossible(byPart(near))) return tell(smallest(near, byPart), byPart, found);
+    const nearby = [...order.slice(-size), ...remaining];
+    if (!isLinearizable(compileSubset(nearby)))
+      return buildExplanation(minimize(nearby, compileSubset), compileSubset, result);
     if (size > order.length) break;
   }
-  const byWhole = (part: readonly Operation[]): Problem | undefined =>
-    asProblem(compile(called, { ...options, judged: new Set(part) }));
+  const compileInContext = (subset: readonly Operation[]): Problem | undefined =>
+    asProblem(compile(invoked, { ...options, judged: new Set(subset) }));
   // Exclude operations that returned later, because their responses may depend on operations
   // invoked later.
-  const all = called.filter((operation) => {
-    const { outcome, returnedAt = last } = operation;
-    return outcome.kind === 'unknown' || returnedAt <= last || isSeen(operation);
+  const candidates = invoked.filter((operation) => {
+    const { outcome, returnedAt = blockedEnd } = operation;
+    return outcome.kind === 'unknown' || returnedAt <= blockedEnd || isObservedWrite(operation);
   });
-  return tell(all.length > 2_000 ? all : smallest(all, byWhole), byWhole, found);
+  return buildExplanation(
+    candidates.length > 2_000 ? candidates : minimize(candidates, compileInContext),
+    compileInContext,
+    result,
+  );
 }
 
-type Make = (part: readonly Operation[]) => Problem | undefined;
+type CompileSubset = (subset: readonly Operation[]) => Problem | undefined;
 
 /** Removes halves, then quarters and so on, as long as the rest is still not linearizable (Zeller's ddmin). */
-function smallest(operations: readonly Operation[], make: Make): readonly Operation[] {
-  let left = operations;
-  for (let size = Math.ceil(left.length / 2); size >= 1;) {
-    const before = left.length;
-    for (let start = 0; start < left.length;) {
-      const rest = [...left.slice(0, start), ...left.slice(start + size)];
-      if (rest.length > 0 && !isPossible(make(rest))) left = rest;
+function minimize(
+  operations: readonly Operation[],
+  compileCandidate: CompileSubset,
+): readonly Operation[] {
+  let current = operations;
+  for (let size = Math.ceil(current.length / 2); size >= 1;) {
+    const previousLength = current.length;
+    for (let start = 0; start < current.length;) {
+      const reduced = [...current.slice(0, start), ...current.slice(start + size)];
+      if (reduced.length > 0 && !isLinearizable(compileCandidate(reduced))) current = reduced;
       else start += size;
     }
-    if (size === 1 && left.length === before) break;
+    if (size === 1 && current.length === previousLength) break;
     size = size === 1 ? 1 : Math.ceil(size / 2);
   }
-  return left;
+  return current;
 }
 
 /** A search that gives up proves nothing, so its subset counts as linearizable. */
-function isPossible(problem: Problem | undefined): boolean {
+function isLinearizable(problem: Problem | undefined): boolean {
   return problem !== undefined && search(problem, 100_000).kind !== 'none';
 }
 
@@ -76,20 +85,28 @@ function asProblem(compiled: ReturnType<typeof compile>): Problem | undefined {
   return compiled.kind === 'problem' ? compiled : undefined;
 }
 
-function tell(part: readonly Operation[], make: Make, whole: Found): Explanation {
-  const problem = make(byCall(part));
-  const again = problem === undefined ? whole : search(problem, 100_000);
-  const found = again.kind === 'none' ? again : whole;
-  const impossible = found.stuck.operation;
-  const operations = byCall([...new Set([...part, impossible])]);
+function buildExplanation(
+  subset: readonly Operation[],
+  compileCandidate: CompileSubset,
+  fullResult: Found,
+): Explanation {
+  const problem = compileCandidate(byCall(subset));
+  const subsetResult = problem === undefined ? fullResult : search(problem, 100_000);
+  const result = subsetResult.kind === 'none' ? subsetResult : fullResult;
+  const impossible = result.stuck.operation;
+  const operations = byCall([...new Set([...subset, impossible])]);
   return {
-    reason: sentence(operations, impossible, found.state),
+    reason: formatReason(operations, impossible, result.state),
     operations,
     impossible,
   };
 }
 
-function sentence(operations: readonly Operation[], impossible: Operation, state: State): string {
+function formatReason(
+  operations: readonly Operation[],
+  impossible: Operation,
+  state: State,
+): string {
   const [first, second] = operations;
   if (operations.length === 2 && first !== undefined && second !== undefined) {
     const gap = second.invokedAt - (first.returnedAt ?? Infinity);
@@ -97,22 +114,31 @@ function sentence(operations: readonly Operation[], impossible: Operation, state
       return tooOld(second, first);
     }
   }
-  const shown = impossible.outcome.kind === 'ok' ? impossible.outcome.node?.modifiedIndex : 0;
-  if (impossible.action.kind === 'get' && shown !== undefined && shown > 0 && shown < state.last) {
+  const returnedIndex =
+    impossible.outcome.kind === 'ok' ? impossible.outcome.node?.modifiedIndex : 0;
+  if (
+    impossible.action.kind === 'get' &&
+    returnedIndex !== undefined &&
+    returnedIndex > 0 &&
+    returnedIndex < state.last
+  ) {
     return `${describe(impossible)}, but index ${state.last} had already overwritten that value`;
   }
   return `${describe(impossible)}, but the key was ${describeVersion(versionOf(state))} at that point`;
 }
 
 /** Describes `stale`, which was invoked after `earlier` returned, but reported a lower index. */
-export function tooOld(late: Operation, known: Operation): string {
-  const gap = (late.invokedAt - (known.returnedAt ?? 0)).toFixed(1);
-  const place = known.key === late.key ? '' : ` on ${known.key}`;
-  const shown = known.outcome.kind === 'ok' ? (known.outcome.node?.modifiedIndex ?? 0) : 0;
-  const index = toldIndex(known);
-  const store =
-    shown > toldIndex(late) || shown === index ? '' : `, when the store was at index ${index}`;
-  return `${describe(late)}, ${gap} ms after ${describe(known)}${place}${store}`;
+export function tooOld(stale: Operation, earlier: Operation): string {
+  const gap = (stale.invokedAt - (earlier.returnedAt ?? 0)).toFixed(1);
+  const keySuffix = earlier.key === stale.key ? '' : ` on ${earlier.key}`;
+  const returnedIndex =
+    earlier.outcome.kind === 'ok' ? (earlier.outcome.node?.modifiedIndex ?? 0) : 0;
+  const index = toldIndex(earlier);
+  const storeIndexSuffix =
+    returnedIndex > toldIndex(stale) || returnedIndex === index
+      ? ''
+      : `, when the store was at index ${index}`;
+  return `${describe(stale)}, ${gap} ms after ${describe(earlier)}${keySuffix}${storeIndexSuffix}`;
 }
 
 /** Converts a search state to a `Version` for display. */

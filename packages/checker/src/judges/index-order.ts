@@ -8,41 +8,42 @@ export type OutOfOrder = { readonly known: Operation; readonly late: Operation }
 
 /** Finds the first operation that reported an older index than an operation that returned before it was invoked. */
 export function findOutOfOrder(operations: readonly Operation[]): OutOfOrder | undefined {
-  const byCall = sortBy(operations, (operation) => operation.invokedAt);
-  const byEnd = sortBy(operations, endOf);
-  let ended = 0;
-  let known: Operation | undefined;
-  let newest = 0;
-  for (const late of byCall) {
-    for (; ended < byEnd.length; ended += 1) {
-      const operation = byEnd[ended] as Operation;
-      if (endOf(operation) >= late.invokedAt) break;
+  const byInvocation = sortBy(operations, (operation) => operation.invokedAt);
+  const byReturn = sortBy(operations, returnTime);
+  let returnedCount = 0;
+  let earlier: Operation | undefined;
+  let newestIndex = 0;
+  for (const candidate of byInvocation) {
+    for (; returnedCount < byReturn.length; returnedCount += 1) {
+      const operation = byReturn[returnedCount] as Operation;
+      if (returnTime(operation) >= candidate.invokedAt) break;
       const index = toldIndex(operation);
-      if (index > newest) {
-        newest = index;
-        known = operation;
+      if (index > newestIndex) {
+        newestIndex = index;
+        earlier = operation;
       }
     }
-    const index = judgedAt(late);
-    if (known === undefined || index === 0 || index > newest) continue;
-    if (index < newest || isChange(late)) return { known, late };
+    const index = evaluationIndex(candidate);
+    if (earlier === undefined || index === 0 || index > newestIndex) continue;
+    if (index < newestIndex || isAcknowledgedWrite(candidate))
+      return { known: earlier, late: candidate };
   }
   return undefined;
 }
 
 /** The store's index when it evaluated `operation`, or 0 if that is unknown. */
-function judgedAt(operation: Operation): number {
+function evaluationIndex(operation: Operation): number {
   const { action, outcome } = operation;
   if (action.kind === 'get' && !action.quorum) return 0;
   if (action.kind === 'get' && outcome.kind === 'ok') return outcome.index ?? 0;
   return toldIndex(operation);
 }
 
-function isChange({ action, outcome }: Operation): boolean {
+function isAcknowledgedWrite({ action, outcome }: Operation): boolean {
   return action.kind !== 'get' && outcome.kind === 'ok';
 }
 
-function endOf(operation: Operation): number {
+function returnTime(operation: Operation): number {
   return operation.returnedAt ?? Infinity;
 }
 
@@ -52,13 +53,13 @@ function endOf(operation: Operation): number {
  */
 function sortBy(
   operations: readonly Operation[],
-  time: (operation: Operation) => number,
+  getTime: (operation: Operation) => number,
 ): readonly Operation[] {
-  let last = -Infinity;
+  let previousTime = -Infinity;
   for (const operation of operations) {
-    const at = time(operation);
-    if (at < last) return [...operations].sort((a, b) => time(a) - time(b));
-    last = at;
+    const time = getTime(operation);
+    if (time < previousTime) return [...operations].sort((a, b) => getTime(a) - getTime(b));
+    previousTime = time;
   }
   return operations;
 }

@@ -22,63 +22,63 @@ const graceMs = 10_000;
 
 /** `marks` show when the cluster was healthy. A lease only has to expire on time during those periods. */
 export function checkLocks({ holds = [], marks }: Pick<History, 'holds' | 'marks'>): LockVerdict {
-  const locks = new Map<string, Hold[]>();
+  const queuesByLock = new Map<string, Hold[]>();
   for (const hold of holds) {
-    const reason = judgeAlone(hold, marks);
-    if (reason !== undefined) return violation(hold, reason);
-    const queue = locks.get(hold.lock);
-    if (queue === undefined) locks.set(hold.lock, [hold]);
+    const reason = checkHold(hold, marks);
+    if (reason !== undefined) return createViolation(hold, reason);
+    const queue = queuesByLock.get(hold.lock);
+    if (queue === undefined) queuesByLock.set(hold.lock, [hold]);
     else queue.push(hold);
   }
-  for (const queue of locks.values()) {
-    const verdict = judgeQueue(queue);
+  for (const queue of queuesByLock.values()) {
+    const verdict = checkQueue(queue);
     if (verdict !== undefined) return verdict;
   }
-  const held = holds.filter(({ heldFrom }) => heldFrom !== undefined);
-  return { kind: 'exclusive', locks: locks.size, holds: held.length };
+  const acquired = holds.filter(({ heldFrom }) => heldFrom !== undefined);
+  return { kind: 'exclusive', locks: queuesByLock.size, holds: acquired.length };
 }
 
 /** Once a client holds the lock, the store must accept no guarded write from a client with an older key. */
-function judgeQueue(queue: readonly Hold[]): LockVerdict | undefined {
-  let former: Hold | undefined;
+function checkQueue(queue: readonly Hold[]): LockVerdict | undefined {
+  let previousWriter: Hold | undefined;
   for (const hold of [...queue].sort((a, b) => a.createRevision - b.createRevision)) {
     const { heldFrom = Infinity, client } = hold;
-    const { lastWrite = 0 } = former ?? {};
-    if (former !== undefined && lastWrite > heldFrom) {
+    const { lastWrite = 0 } = previousWriter ?? {};
+    if (previousWriter !== undefined && lastWrite > heldFrom) {
       const reason = `wrote at revision ${lastWrite}, but client ${client} had held the lock since revision ${heldFrom}`;
-      return violation(former, reason);
+      return createViolation(previousWriter, reason);
     }
-    if ((hold.lastWrite ?? 0) > lastWrite) former = hold;
+    if ((hold.lastWrite ?? 0) > lastWrite) previousWriter = hold;
   }
   return undefined;
 }
 
-function judgeAlone(hold: Hold, marks: readonly Mark[]): string | undefined {
+function checkHold(hold: Hold, marks: readonly Mark[]): string | undefined {
   const { ttl, lastWrite = 0, goneFrom = Infinity, renewedAt, leftAt, seenAt, goneAt } = hold;
   if (lastWrite > goneFrom) {
     return `wrote at revision ${lastWrite}, but its lock key was already deleted at revision ${goneFrom}`;
   }
   if (goneAt !== undefined && goneAt < renewedAt + ttl) {
-    const after = Math.round(goneAt - renewedAt);
-    return `lost its lease ${after} ms after a renewal that was granted for ${ttl} ms`;
+    const elapsedMs = Math.round(goneAt - renewedAt);
+    return `lost its lease ${elapsedMs} ms after a renewal that was granted for ${ttl} ms`;
   }
   // Marks can only extend the deadline, so a lease that ended in time needs no pass over them.
   if (seenAt - leftAt - ttl <= graceMs) return undefined;
-  const late = seenAt - calmSince(leftAt, seenAt, marks) - ttl;
-  if (late <= graceMs) return undefined;
-  return `stopped renewing its lease, but its lock key still existed ${Math.round(late)} ms after the lease should have expired`;
+  const overdueMs = seenAt - findLastDisturbance(leftAt, seenAt, marks) - ttl;
+  if (overdueMs <= graceMs) return undefined;
+  return `stopped renewing its lease, but its lock key still existed ${Math.round(overdueMs)} ms after the lease should have expired`;
 }
 
 /**
  * Returns the last time between `from` and `to` at which a cluster event was in progress, or `from`
  * if there was none.
  */
-function calmSince(from: number, to: number, marks: readonly Mark[]): number {
-  return marks.reduce((since, { at, until = at }) => {
-    return at > to ? since : Math.max(since, Math.min(until, to));
+function findLastDisturbance(from: number, to: number, marks: readonly Mark[]): number {
+  return marks.reduce((since, { at: startedAt, until = startedAt }) => {
+    return startedAt > to ? since : Math.max(since, Math.min(until, to));
   }, from);
 }
 
-function violation({ lock, client }: Hold, reason: string): LockVerdict {
+function createViolation({ lock, client }: Hold, reason: string): LockVerdict {
   return { kind: 'violation', lock, client, reason: `client ${client} ${reason}` };
 }

@@ -13,13 +13,13 @@ import type { Seen, Step } from './step.js';
  */
 export function floorsOf(operations: readonly Operation[]): ReadonlyMap<Operation, number> {
   const floors = new Map<Operation, number>();
-  if (!operations.some(isPlainRead)) return floors;
-  const told = new Map<string, number>();
+  if (!operations.some(isNonQuorumRead)) return floors;
+  const highestIndexByConnection = new Map<string, number>();
   for (const operation of [...operations].sort((a, b) => a.invokedAt - b.invokedAt)) {
     const connection = `${operation.client} ${operation.node ?? ''}`;
-    const floor = told.get(connection) ?? 0;
-    if (isPlainRead(operation)) floors.set(operation, floor);
-    told.set(connection, Math.max(floor, toldIndex(operation)));
+    const floor = highestIndexByConnection.get(connection) ?? 0;
+    if (isNonQuorumRead(operation)) floors.set(operation, floor);
+    highestIndexByConnection.set(connection, Math.max(floor, toldIndex(operation)));
   }
   return floors;
 }
@@ -34,18 +34,18 @@ export function judgePlainRead(
   problem: Problem,
 ): string | undefined {
   const { outcome } = read;
-  const { seen } = problem;
+  const { seen: versions } = problem;
   if (outcome.kind !== 'ok' && outcome.kind !== 'refused') return undefined;
   const { index = 0 } = outcome;
   if (index > 0 && index < floor) {
     return `${describe(read)}, although the same member had already returned index ${floor} to this client`;
   }
-  const shown = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
-  if (shown === 0) return judgeAbsence(read, Math.max(floor, index), index > 0, problem);
-  const next = seen[countUpTo(seen, shown)];
-  if (next === undefined || next.index > Math.max(floor, index)) return undefined;
+  const returnedIndex = outcome.kind === 'ok' ? (outcome.node?.modifiedIndex ?? 0) : 0;
+  if (returnedIndex === 0) return checkAbsence(read, Math.max(floor, index), index > 0, problem);
+  const nextVersion = versions[countUpTo(versions, returnedIndex)];
+  if (nextVersion === undefined || nextVersion.index > Math.max(floor, index)) return undefined;
   return (
-    `${describe(read)}, which index ${next.index} had overwritten, ` +
+    `${describe(read)}, which index ${nextVersion.index} had overwritten, ` +
     `although the same member had returned index ${Math.max(floor, index)} to this client`
   );
 }
@@ -54,23 +54,28 @@ export function judgePlainRead(
  * Checks a read that found no key, on a member at `memberIndex`. Unless `isExact`, the member may
  * have been further ahead.
  */
-function judgeAbsence(
+function checkAbsence(
   read: Operation,
-  told: number,
-  exactly: boolean,
-  { seen, steps, open }: Problem,
+  memberIndex: number,
+  isExact: boolean,
+  { seen: versions, steps, open: unknownWriteGroups }: Problem,
 ): string | undefined {
-  const newest = seen[countUpTo(seen, told) - 1];
+  const newest = versions[countUpTo(versions, memberIndex) - 1];
   if (newest === undefined || newest.removed) return undefined;
-  if (!exactly && seen.some((version) => version.index > told && version.removed)) return undefined;
+  if (!isExact && versions.some((version) => version.index > memberIndex && version.removed))
+    return undefined;
   // A delete with an unknown index may have come after that write.
-  const setAt = newest.maker?.call ?? -Infinity;
-  const isGone = ({ effect, placed, end }: Step): boolean =>
-    effect === 'remove' && !placed && end >= setAt;
-  if (steps.some(isGone) || open.some((alike) => alike.steps.some(isGone))) return undefined;
+  const writeStart = newest.maker?.call ?? -Infinity;
+  const mayBeLaterDelete = ({ effect, placed: isIndexed, end }: Step): boolean =>
+    effect === 'remove' && !isIndexed && end >= writeStart;
+  if (
+    steps.some(mayBeLaterDelete) ||
+    unknownWriteGroups.some((group) => group.steps.some(mayBeLaterDelete))
+  )
+    return undefined;
   return (
     `${describe(read)}, although the key was set at index ${newest.index} ` +
-    `and the member had reached index ${told}`
+    `and the member had reached index ${memberIndex}`
   );
 }
 
@@ -78,16 +83,16 @@ function judgeAbsence(
  * Counts the versions whose index is at most `index`. It uses binary search, because it runs for
  * every non-quorum read.
  */
-function countUpTo(seen: readonly Seen[], index: number): number {
-  let [low, high] = [0, seen.length];
+function countUpTo(versions: readonly Seen[], index: number): number {
+  let [low, high] = [0, versions.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if ((seen[middle]?.index ?? 0) <= index) low = middle + 1;
+    if ((versions[middle]?.index ?? 0) <= index) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
-export function isPlainRead({ action, outcome }: Operation): boolean {
+export function isNonQuorumRead({ action, outcome }: Operation): boolean {
   return action.kind === 'get' && !action.quorum && outcome.kind !== 'unknown';
 }

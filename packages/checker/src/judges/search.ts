@@ -35,7 +35,7 @@ export function search(problem: Problem, stepsMax: number): Found {
 type Move = { readonly step: Step | undefined; readonly version: Seen | undefined };
 
 /** A point at which the search had several moves, and to which it can backtrack. */
-type Fork = {
+type ChoicePoint = {
   readonly taken: number;
   readonly state: State;
   moves: readonly Move[];
@@ -55,7 +55,7 @@ class Search {
   /** The sentinel at the head of the linked list of untaken steps, which is in invocation order. */
   readonly #head: Step;
   readonly #taken: Step[] = [];
-  readonly #forks: Fork[] = [];
+  readonly #choicePoints: ChoicePoint[] = [];
   /**
    * The configurations visited since the first dead end, by `#memoKey`. Each entry records how many
    * writes of each group were used. A revisit that has used at least as many cannot find anything
@@ -63,29 +63,29 @@ class Search {
    */
   readonly #visited = new Map<string, ReadonlyMap<Alike, number>[]>();
   /** The group of each unknown-outcome write that is currently taken. */
-  readonly #spent: Alike[] = [];
+  readonly #usedGroups: Alike[] = [];
   /** Whether one unknown-outcome write can enable another. */
-  readonly #chains: boolean;
+  readonly #hasDependentWrites: boolean;
   #state: State;
   #steps = 0;
   /** The number of taken steps that belong to completed operations. */
-  #ended = 0;
+  #completedCount = 0;
   /** The earliest end time of an untaken step. Steps invoked after this time must wait. */
-  #limit = Infinity;
-  #urgent: Step;
+  #earliestEnd = Infinity;
+  #urgentStep: Step;
   /** Whether a pending step waits for something other than an observed version. */
-  #waits = false;
+  #hasWaitingStep = false;
   /** The number of completed operations in the longest order. */
-  #most = 0;
+  #longestCompletedCount = 0;
   /** The length of the common prefix of `#taken` and the longest order. */
-  #shared = 0;
+  #sharedPrefixLength = 0;
   #longest: { order: Step[]; state: State; stuck: Step };
 
   constructor(problem: Problem, stepsMax: number) {
     this.#problem = problem;
     this.#stepsMax = stepsMax;
-    this.#head = link(problem.steps);
-    this.#chains = problem.open.some((alike) => alike.steps[0]?.presence !== 'any');
+    this.#head = linkSteps(problem.steps);
+    this.#hasDependentWrites = problem.open.some((group) => group.steps[0]?.presence !== 'any');
     const { initial } = problem;
     this.#state = {
       versions: 0,
@@ -95,25 +95,25 @@ class Search {
       value: initial?.value,
       createdIndex: initial?.createdIndex ?? 0,
     };
-    this.#urgent = this.#head;
+    this.#urgentStep = this.#head;
     this.#longest = { order: [], state: this.#state, stuck: this.#head };
   }
 
   run(): Found {
     for (;;) {
-      const possible = this.#takeReads();
-      if (this.#head.after === undefined) return this.#found('order');
-      if (this.#steps > this.#stepsMax) return this.#found('unknown');
-      const move = (possible ? this.#choose() : undefined) ?? this.#retreat();
-      if (move === undefined) return this.#found('none');
-      this.#make(move);
+      const isViable = this.#takeReads();
+      if (this.#head.after === undefined) return this.#toResult('order');
+      if (this.#steps > this.#stepsMax) return this.#toResult('unknown');
+      const move = (isViable ? this.#chooseMove() : undefined) ?? this.#backtrack();
+      if (move === undefined) return this.#toResult('none');
+      this.#applyMove(move);
     }
   }
 
-  #found(kind: Found['kind']): Found {
+  #toResult(kind: Found['kind']): Found {
     const steps = this.#steps;
     if (kind === 'order') {
-      return { kind, steps, order: this.#taken, state: this.#state, stuck: this.#urgent };
+      return { kind, steps, order: this.#taken, state: this.#state, stuck: this.#urgentStep };
     }
     return { kind, steps, ...this.#longest };
   }
@@ -124,146 +124,161 @@ class Search {
    */
   #takeReads(): boolean {
     const state = this.#state;
-    const upcoming = this.#problem.seen[state.versions]?.index ?? Infinity;
-    let limit = Infinity;
-    this.#waits = false;
+    const nextVersionIndex = this.#problem.seen[state.versions]?.index ?? Infinity;
+    let earliestEnd = Infinity;
+    this.#hasWaitingStep = false;
     let step = this.#head.after;
-    for (; step !== undefined && step.call <= limit; step = step.after) {
+    for (; step !== undefined && step.call <= earliestEnd; step = step.after) {
       this.#steps += 1;
       if (step.effect === 'none') {
-        if (fits(step, state, upcoming)) {
+        if (fits(step, state, nextVersionIndex)) {
           this.#take(step);
           continue;
         }
         if (isTooLate(step, state)) {
-          this.#urgent = step;
+          this.#urgentStep = step;
           return false;
         }
-        if (step.index === 0) this.#waits = true;
+        if (step.index === 0) this.#hasWaitingStep = true;
       } else if (!step.placed) {
-        this.#waits = true;
+        this.#hasWaitingStep = true;
       }
-      if (step.end < limit) {
-        limit = step.end;
-        this.#urgent = step;
+      if (step.end < earliestEnd) {
+        earliestEnd = step.end;
+        this.#urgentStep = step;
       }
     }
-    this.#limit = limit;
+    this.#earliestEnd = earliestEnd;
     return true;
   }
 
   /** Picks the next write. If there are alternatives, records a choice point. */
-  #choose(): Move | undefined {
-    let moves = this.#moves();
-    let guessed = this.#problem.open.length === 0;
-    if (!guessed && !this.#waits && !this.#chains && moves.length > 0) guessed = true;
-    if (!guessed && moves.length === 0) {
-      moves = this.#guesses();
-      guessed = true;
+  #chooseMove(): Move | undefined {
+    let moves = this.#findMoves();
+    let hasGuessed = this.#problem.open.length === 0;
+    if (!hasGuessed && !this.#hasWaitingStep && !this.#hasDependentWrites && moves.length > 0)
+      hasGuessed = true;
+    if (!hasGuessed && moves.length === 0) {
+      moves = this.#findGuesses();
+      hasGuessed = true;
     }
-    if (moves.length > 1 || !guessed) {
-      const visited = guessed || this.#visited.size > 0;
-      if (visited && !this.#visit()) return undefined;
-      const taken = this.#taken.length;
-      this.#forks.push({ taken, state: this.#state, moves, next: 1, guessed, visited });
+    if (moves.length > 1 || !hasGuessed) {
+      const isVisited = hasGuessed || this.#visited.size > 0;
+      if (isVisited && !this.#visit()) return undefined;
+      const takenCount = this.#taken.length;
+      this.#choicePoints.push({
+        taken: takenCount,
+        state: this.#state,
+        moves,
+        next: 1,
+        guessed: hasGuessed,
+        visited: isVisited,
+      });
     }
     return moves[0];
   }
 
   /** Backtracks to the last choice point that has an untried move, and returns that move. */
-  #retreat(): Move | undefined {
-    this.#noteLongest();
-    for (let fork = this.#forks.at(-1); fork !== undefined; fork = this.#forks.at(-1)) {
-      while (this.#taken.length > fork.taken) this.#giveBack();
-      this.#state = fork.state;
-      if (!fork.visited) this.#visit();
-      fork.visited = true;
-      if (fork.next === fork.moves.length && !fork.guessed) {
+  #backtrack(): Move | undefined {
+    this.#recordLongest();
+    for (
+      let choicePoint = this.#choicePoints.at(-1);
+      choicePoint !== undefined;
+      choicePoint = this.#choicePoints.at(-1)
+    ) {
+      while (this.#taken.length > choicePoint.taken) this.#undoTake();
+      this.#state = choicePoint.state;
+      if (!choicePoint.visited) this.#visit();
+      choicePoint.visited = true;
+      if (choicePoint.next === choicePoint.moves.length && !choicePoint.guessed) {
         this.#takeReads();
-        fork.moves = this.#guesses();
-        fork.next = 0;
-        fork.guessed = true;
+        choicePoint.moves = this.#findGuesses();
+        choicePoint.next = 0;
+        choicePoint.guessed = true;
       }
-      const move = fork.moves[fork.next];
-      fork.next += 1;
+      const move = choicePoint.moves[choicePoint.next];
+      choicePoint.next += 1;
       if (move !== undefined) return move;
-      this.#forks.pop();
+      this.#choicePoints.pop();
     }
     return undefined;
   }
 
   /** Returns the writes that may come next, excluding guesses (writes that may never have taken effect). */
-  #moves(): readonly Move[] {
+  #findMoves(): readonly Move[] {
     const state = this.#state;
     const version = this.#problem.seen[state.versions];
     const moves: Move[] = [];
     if (version !== undefined) {
       if (version.given) moves.push({ step: undefined, version });
       else if (version.maker !== undefined) {
-        if (this.#canMake(version.maker, version, state)) {
+        if (this.#canWrite(version.maker, version, state)) {
           moves.push({ step: version.maker, version });
         }
       } else {
-        for (const { steps, used } of this.#problem.open) {
-          const step = steps[used];
-          if (step !== undefined && this.#canMake(step, version, state)) {
+        for (const { steps, used: usedCount } of this.#problem.open) {
+          const step = steps[usedCount];
+          if (step !== undefined && this.#canWrite(step, version, state)) {
             moves.push({ step, version });
           }
         }
       }
     }
-    if (this.#problem.loose) this.#addLoose(moves, version);
+    if (this.#problem.loose) this.#addUnindexedMoves(moves, version);
     return moves;
   }
 
-  #addLoose(moves: Move[], version: Seen | undefined): void {
+  #addUnindexedMoves(moves: Move[], version: Seen | undefined): void {
     const state = this.#state;
     for (
       let step = this.#head.after;
-      step !== undefined && step.call <= this.#limit;
+      step !== undefined && step.call <= this.#earliestEnd;
       step = step.after
     ) {
       if (step.effect === 'none' || step.placed) continue;
       if (version?.maker === undefined && version?.given === false) {
-        if (this.#canMake(step, version, state)) moves.push({ step, version });
+        if (this.#canWrite(step, version, state)) moves.push({ step, version });
       }
       if (fits(step, state, Infinity)) moves.push({ step, version: undefined });
     }
   }
 
   /** Returns the unknown-outcome writes that may come next and that enable a step that is impossible now. */
-  #guesses(): Move[] {
+  #findGuesses(): Move[] {
     const moves: Move[] = [];
-    for (const { steps, used } of this.#problem.open) {
-      const step = steps[used];
-      if (step === undefined || step.call > this.#limit) continue;
+    for (const { steps, used: usedCount } of this.#problem.open) {
+      const step = steps[usedCount];
+      if (step === undefined || step.call > this.#earliestEnd) continue;
       if (!fits(step, this.#state, Infinity)) continue;
       const move = { step, version: undefined };
-      if (this.#helps(stateAfter(move, this.#state))) moves.push(move);
+      if (this.#enablesAnyStep(stateAfter(move, this.#state))) moves.push(move);
     }
     return moves;
   }
 
   /** Whether some step is possible in `nextState` but not in the current state. */
-  #helps(next: State): boolean {
+  #enablesAnyStep(nextState: State): boolean {
     const state = this.#state;
     const version = this.#problem.seen[state.versions];
-    const upcoming = version?.index ?? Infinity;
-    const opens = (step: Step | undefined): boolean =>
+    const nextVersionIndex = version?.index ?? Infinity;
+    const isEnabled = (step: Step | undefined): boolean =>
       step !== undefined &&
-      step.call <= this.#limit &&
-      fits(step, next, upcoming) &&
-      !fits(step, state, upcoming);
-    if (opens(version?.maker)) return true;
+      step.call <= this.#earliestEnd &&
+      fits(step, nextState, nextVersionIndex) &&
+      !fits(step, state, nextVersionIndex);
+    if (isEnabled(version?.maker)) return true;
     for (let step = this.#head.after; step !== undefined; step = step.after) {
-      if (step.call > this.#limit) break;
-      if (opens(step)) return true;
+      if (step.call > this.#earliestEnd) break;
+      if (isEnabled(step)) return true;
     }
-    return this.#chains && this.#problem.open.some(({ steps, used }) => opens(steps[used]));
+    return (
+      this.#hasDependentWrites &&
+      this.#problem.open.some(({ steps, used: usedCount }) => isEnabled(steps[usedCount]))
+    );
   }
 
-  #canMake(step: Step, version: Seen, state: State): boolean {
-    if (step.call > this.#limit || !fits(step, state, Infinity)) return false;
+  #canWrite(step: Step, version: Seen, state: State): boolean {
+    if (step.call > this.#earliestEnd || !fits(step, state, Infinity)) return false;
     if (!step.placed && !canMake(step, version)) return false;
     if (version.createdIndex === 0) return true;
     if (step.effect === 'put' && !state.present) return version.createdIndex === version.index;
@@ -271,7 +286,7 @@ class Search {
     return state.createdIndex === 0 || state.createdIndex === version.createdIndex;
   }
 
-  #make(move: Move): void {
+  #applyMove(move: Move): void {
     this.#state = stateAfter(move, this.#state);
     if (move.step !== undefined) this.#take(move.step);
   }
@@ -280,25 +295,25 @@ class Search {
     this.#taken.push(step);
     if (step.alike !== undefined) {
       step.alike.used += 1;
-      this.#spent.push(step.alike);
+      this.#usedGroups.push(step.alike);
     }
     if (step.before === undefined) return; // A write with an unknown outcome is not in the list of pending steps.
-    this.#ended += 1;
+    this.#completedCount += 1;
     step.before.after = step.after;
     if (step.after !== undefined) step.after.before = step.before;
   }
 
   /** Undoes the last `#take`. */
-  #giveBack(): void {
+  #undoTake(): void {
     const step = this.#taken.pop();
     if (step === undefined) return;
-    this.#shared = Math.min(this.#shared, this.#taken.length);
+    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, this.#taken.length);
     if (step.alike !== undefined) {
       step.alike.used -= 1;
-      this.#spent.pop();
+      this.#usedGroups.pop();
     }
     if (step.before === undefined) return;
-    this.#ended -= 1;
+    this.#completedCount -= 1;
     step.before.after = step;
     if (step.after !== undefined) step.after.before = step;
   }
@@ -307,40 +322,41 @@ class Search {
    * Encodes the pending steps and the key's state, ignoring unknown-outcome writes. Configurations
    * with the same key have the same continuations.
    */
-  #rest(): string {
-    const { versions, index, present, value, createdIndex } = this.#state;
-    const left: number[] = [];
+  #memoKey(): string {
+    const { versions: versionCount, index, present, value, createdIndex } = this.#state;
+    const pendingPositions: number[] = [];
     for (let step = this.#head.after; step !== undefined; step = step.after) {
-      if (step.place - left.length === this.#ended) break; // This step and all later ones are untaken.
-      left.push(step.place);
+      if (step.place - pendingPositions.length === this.#completedCount) break; // This step and all later ones are untaken.
+      pendingPositions.push(step.place);
     }
-    const state = [versions, index === unseen, present, createdIndex, value ?? null];
-    return `${this.#ended} ${left.join()} ${JSON.stringify(state)}`;
+    const state = [versionCount, index === unseen, present, createdIndex, value ?? null];
+    return `${this.#completedCount} ${pendingPositions.join()} ${JSON.stringify(state)}`;
   }
 
   /** Records the current configuration. Returns false if an earlier visit has already covered it. */
   #visit(): boolean {
-    const rest = this.#rest();
-    const before = this.#visited.get(rest) ?? [];
-    for (const used of before) {
-      let isMore = true;
-      for (const [alike, count] of used) isMore &&= alike.used >= count;
-      if (isMore) return false;
+    const memoKey = this.#memoKey();
+    const earlierVisits = this.#visited.get(memoKey) ?? [];
+    for (const usedCounts of earlierVisits) {
+      let isDominated = true;
+      for (const [group, count] of usedCounts) isDominated &&= group.used >= count;
+      if (isDominated) return false;
     }
-    before.push(new Map(this.#spent.map((alike) => [alike, alike.used])));
-    this.#visited.set(rest, before);
+    earlierVisits.push(new Map(this.#usedGroups.map((group) => [group, group.used])));
+    this.#visited.set(memoKey, earlierVisits);
     return true;
   }
 
-  #noteLongest(): void {
+  #recordLongest(): void {
     const { order } = this.#longest;
-    if (this.#ended <= this.#most && this.#longest.stuck !== this.#head) return;
-    this.#most = this.#ended;
-    order.length = this.#shared;
-    for (let at = this.#shared; at < this.#taken.length; at += 1)
-      order.push(this.#taken[at] as Step);
-    this.#shared = order.length;
-    this.#longest = { order, state: this.#state, stuck: this.#urgent };
+    if (this.#completedCount <= this.#longestCompletedCount && this.#longest.stuck !== this.#head)
+      return;
+    this.#longestCompletedCount = this.#completedCount;
+    order.length = this.#sharedPrefixLength;
+    for (let i = this.#sharedPrefixLength; i < this.#taken.length; i += 1)
+      order.push(this.#taken[i] as Step);
+    this.#sharedPrefixLength = order.length;
+    this.#longest = { order, state: this.#state, stuck: this.#urgentStep };
   }
 }
 
@@ -359,11 +375,11 @@ function stateAfter({ step, version }: Move, state: State): State {
 }
 
 /** Links `steps` in order after a sentinel, and returns the sentinel. */
-function link(steps: readonly Step[]): Step {
-  const nothing = { kind: 'get', quorum: true } as const;
+function linkSteps(steps: readonly Step[]): Step {
+  const dummyAction = { kind: 'get', quorum: true } as const;
   const outcome = { kind: 'unknown' } as const;
   const head = new Step(
-    { client: 0, key: '', action: nothing, invokedAt: 0, returnedAt: undefined, outcome },
+    { client: 0, key: '', action: dummyAction, invokedAt: 0, returnedAt: undefined, outcome },
     -Infinity,
     Infinity,
   );

@@ -82,21 +82,21 @@ export class Step {
   before: Step | undefined;
   after: Step | undefined;
 
-  constructor(operation: Operation, call: number, end: number) {
+  constructor(operation: Operation, start: number, end: number) {
     this.operation = operation;
-    this.call = call;
+    this.call = start;
     this.end = end;
   }
 }
 
 /** Whether `step` may take effect in `state`. `nextVersionIndex` is the index of the next observed version. */
-export function fits(step: Step, state: State, upcoming: number): boolean {
+export function fits(step: Step, state: State, nextVersionIndex: number): boolean {
   if (step.index !== 0 && step.index !== state.index) return false;
   if (step.presence !== 'any' && (step.presence === 'present') !== state.present) return false;
   if (step.value !== undefined && step.value !== state.value) return false;
-  if (step.unlike !== undefined && isLike(state, step.unlike)) return false;
+  if (step.unlike !== undefined && matchesPrecondition(state, step.unlike)) return false;
   if (step.reached > state.last) return false;
-  return step.judgedAt === 0 || (step.judgedAt >= state.last && step.judgedAt < upcoming);
+  return step.judgedAt === 0 || (step.judgedAt >= state.last && step.judgedAt < nextVersionIndex);
 }
 
 /**
@@ -108,7 +108,7 @@ export function isTooLate(step: Step, state: State): boolean {
   return step.judgedAt !== 0 && step.judgedAt < state.last;
 }
 
-function isLike(state: State, previous: Previous): boolean {
+function matchesPrecondition(state: State, previous: Previous): boolean {
   if (previous.value !== undefined && previous.value !== state.value) return false;
   return previous.modifiedIndex === undefined || previous.modifiedIndex === state.index;
 }

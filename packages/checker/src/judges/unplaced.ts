@@ -7,27 +7,27 @@ import type { Alike, Seen, Step } from './step.js';
  * Assigns a writer to each observed version that lacks one, if exactly one write can have created
  * it. Returns the remaining writes, or a version that no write can have created.
  */
-export function placeByValue(unplaced: Step[], seen: readonly Seen[]): Step[] | Seen {
-  const orphans = seen.filter((version) => version.maker === undefined && !version.given);
-  if (orphans.length === 0) return unplaced;
-  const writers = countBy(unplaced, (step) => step.newValue);
-  const wanted = countBy(orphans, (version) => version.value);
-  let placed = false;
+export function placeByValue(unindexedWrites: Step[], versions: readonly Seen[]): Step[] | Seen {
+  const orphans = versions.filter((version) => version.maker === undefined && !version.given);
+  if (orphans.length === 0) return unindexedWrites;
+  const writesByValue = groupBy(unindexedWrites, (step) => step.newValue);
+  const orphansByValue = groupBy(orphans, (version) => version.value);
+  let hasAssigned = false;
   for (const version of orphans) {
     if (version.value === undefined) {
-      if (!unplaced.some((step) => canMake(step, version))) return version;
+      if (!unindexedWrites.some((step) => canMake(step, version))) return version;
       continue;
     }
-    const candidates = writers.get(version.value) ?? [];
-    const [first] = candidates;
-    if (first === undefined) return version;
-    if (candidates.length > 1 || (wanted.get(version.value)?.length ?? 0) > 1) continue;
-    if (!canMake(first, version)) return version;
-    version.maker = first;
-    first.placed = true;
-    placed = true;
+    const candidates = writesByValue.get(version.value) ?? [];
+    const [candidate] = candidates;
+    if (candidate === undefined) return version;
+    if (candidates.length > 1 || (orphansByValue.get(version.value)?.length ?? 0) > 1) continue;
+    if (!canMake(candidate, version)) return version;
+    version.maker = candidate;
+    candidate.placed = true;
+    hasAssigned = true;
   }
-  return placed ? unplaced.filter((step) => !step.placed) : unplaced;
+  return hasAssigned ? unindexedWrites.filter((step) => !step.placed) : unindexedWrites;
 }
 
 /** Whether the value and createdIndex of `version` are consistent with `step` being its writer. */
@@ -43,18 +43,20 @@ export function canMake(step: Step, version: Seen): boolean {
  * All values that no operation refers to count as the same value.
  */
 export function groupAlike(
-  unplaced: readonly Step[],
+  unindexedWrites: readonly Step[],
   steps: readonly Step[],
-  seen: readonly Seen[],
+  versions: readonly Seen[],
 ): Alike[] {
-  const open = unplaced.filter((step) => step.end === Infinity);
-  if (open.length === 0) return [];
-  const named = new Set<string | undefined>();
-  for (const step of [...steps, ...open]) named.add(step.value).add(step.unlike?.value);
-  for (const version of seen) if (version.maker === undefined) named.add(version.value);
+  const unknownWrites = unindexedWrites.filter((step) => step.end === Infinity);
+  if (unknownWrites.length === 0) return [];
+  const referencedValues = new Set<string | undefined>();
+  for (const step of [...steps, ...unknownWrites])
+    referencedValues.add(step.value).add(step.unlike?.value);
+  for (const version of versions)
+    if (version.maker === undefined) referencedValues.add(version.value);
   const groups = new Map<string, Alike>();
-  for (const step of open.sort((a, b) => a.call - b.call)) {
-    const value = named.has(step.newValue) ? step.newValue : undefined;
+  for (const step of unknownWrites.sort((a, b) => a.call - b.call)) {
+    const value = referencedValues.has(step.newValue) ? step.newValue : undefined;
     const key = JSON.stringify([step.effect, value, step.presence, step.index, step.value]);
     let group = groups.get(key);
     if (group === undefined) {
@@ -67,15 +69,15 @@ export function groupAlike(
   return [...groups.values()];
 }
 
-function countBy<T>(
+function groupBy<T>(
   items: readonly T[],
-  value: (item: T) => string | undefined,
+  getKey: (item: T) => string | undefined,
 ): Map<string | undefined, T[]> {
-  const found = new Map<string | undefined, T[]>();
+  const groups = new Map<string | undefined, T[]>();
   for (const item of items) {
-    const same = found.get(value(item));
-    if (same === undefined) found.set(value(item), [item]);
-    else same.push(item);
+    const group = groups.get(getKey(item));
+    if (group === undefined) groups.set(getKey(item), [item]);
+    else group.push(item);
   }
-  return found;
+  return groups;
 }

@@ -16,7 +16,7 @@ export type WatchVerdict =
  * The number of changes in the store's event history, from which late watchers catch up (etcd 2.3,
  * "waiting for a change").
  */
-const kept = 1_000;
+const eventHistorySize = 1_000;
 
 export type WatchOptions = {
   /** Set if one index may contain changes to several keys, as with v3 transactions. */
@@ -26,54 +26,55 @@ export type WatchOptions = {
 /** `knownChanges` are changes that certainly happened, according to acknowledged writes or the members' logs. */
 export function checkWatch(
   watchers: readonly Watcher[],
-  known: readonly Change[] = [],
+  knownChanges: readonly Change[] = [],
   { transactions = false }: WatchOptions = {},
 ): WatchVerdict {
-  const truth = new Map<number | string, Change>();
-  const idOf = ({ index, key }: Change): number | string =>
+  const changesById = new Map<number | string, Change>();
+  const changeId = ({ index, key }: Change): number | string =>
     transactions ? `${index} ${key}` : index;
-  for (const change of known) truth.set(idOf(change), change);
+  for (const change of knownChanges) changesById.set(changeId(change), change);
   for (const watcher of watchers) {
     const seen = new Set<number | string>();
-    let last = (watcher.from ?? 1) - 1;
+    let lastIndex = (watcher.from ?? 1) - 1;
     for (const change of watcher.changes) {
-      const id = idOf(change);
+      const id = changeId(change);
       // The first change must not be older than the requested start index.
-      const isNew = !seen.has(id) && (seen.size > 0 || change.index > last);
-      const reason = judgeNext(change, last, isNew, truth.get(id));
-      if (reason !== undefined) return violation(watcher, change.index, reason);
-      truth.set(id, change);
+      const isNew = !seen.has(id) && (seen.size > 0 || change.index > lastIndex);
+      const reason = checkNextChange(change, lastIndex, isNew, changesById.get(id));
+      if (reason !== undefined) return createViolation(watcher, change.index, reason);
+      changesById.set(id, change);
       seen.add(id);
-      last = change.index;
+      lastIndex = change.index;
     }
   }
-  const all = [...truth.values()].sort((a, b) => a.index - b.index);
+  const allChanges = [...changesById.values()].sort((a, b) => a.index - b.index);
   for (const watcher of watchers) {
-    const verdict = checkWhole(watcher, all, idOf);
+    const verdict = checkCompleteness(watcher, allChanges, changeId);
     if (verdict !== undefined) return verdict;
   }
-  return { kind: 'complete', watchers: watchers.length, changes: all.length };
+  return { kind: 'complete', watchers: watchers.length, changes: allChanges.length };
 }
 
 /** `expected` is the same change as other clients saw it. */
-function judgeNext(
+function checkNextChange(
   change: Change,
-  last: number,
+  lastIndex: number,
   isNew: boolean,
-  other: Change | undefined,
+  expected: Change | undefined,
 ): string | undefined {
   const { index, key, value } = change;
-  if (index === last && !isNew) return `saw index ${index} twice`;
-  if (index < last) return `saw index ${index} after index ${last}`;
-  if (other === undefined || (other.key === key && other.value === value)) return undefined;
-  return `saw ${inWords(change)}, but other clients saw ${inWords(other)}`;
+  if (index === lastIndex && !isNew) return `saw index ${index} twice`;
+  if (index < lastIndex) return `saw index ${index} after index ${lastIndex}`;
+  if (expected === undefined || (expected.key === key && expected.value === value))
+    return undefined;
+  return `saw ${describeChange(change)}, but other clients saw ${describeChange(expected)}`;
 }
 
 /** Looks for a change that `watcher` should have seen, and for "index cleared" errors that were not justified. */
-function checkWhole(
+function checkCompleteness(
   watcher: Watcher,
-  all: readonly Change[],
-  idOf: (change: Change) => number | string,
+  allChanges: readonly Change[],
+  changeId: (change: Change) => number | string,
 ): WatchVerdict | undefined {
   const { changes, cleared = [] } = watcher;
   const from = watcher.from ?? changes[0]?.index ?? Infinity;
@@ -81,40 +82,40 @@ function checkWhole(
   for (const { after, next, isKept } of cleared) {
     if (isKept === true) {
       const reason = `was told that index ${after + 1} was compacted, but a read at that index still succeeded`;
-      return violation(watcher, after + 1, reason);
+      return createViolation(watcher, after + 1, reason);
     }
-    if (isKept === false || next - after > kept) continue;
+    if (isKept === false || next - after > eventHistorySize) continue;
     const reason = `was told that index ${after + 1} was cleared from the event history when the store was at index ${next}`;
-    return violation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
+    return createViolation(watcher, after + 1, `${reason}, only ${next - after} changes later`);
   }
-  const seen = new Set(changes.map(idOf));
+  const seen = new Set(changes.map(changeId));
   // `allChanges` is sorted by index, so one pass over the cleared ranges is enough. They are sorted
   // in reverse, so that `pop` yields the next one.
   const ranges = cleared.toSorted((a, b) => b.after - a.after);
   let clearedBelow = -Infinity;
-  for (const change of all) {
-    if (change.index < from || change.index > until || seen.has(idOf(change))) continue;
+  for (const change of allChanges) {
+    if (change.index < from || change.index > until || seen.has(changeId(change))) continue;
     if (!isWatched(watcher, change.key)) continue;
     while ((ranges.at(-1)?.after ?? Infinity) < change.index) {
       clearedBelow = Math.max(clearedBelow, ranges.pop()?.next ?? -Infinity);
     }
     if (change.index < clearedBelow) continue;
-    return violation(watcher, change.index, `missed ${inWords(change)}`);
+    return createViolation(watcher, change.index, `missed ${describeChange(change)}`);
   }
   return undefined;
 }
 
-function isWatched({ key, recursive }: Watcher, changed: string): boolean {
-  if (changed === key) return true;
-  return recursive && changed.startsWith(key.endsWith('/') ? key : `${key}/`);
+function isWatched({ key, recursive }: Watcher, changedKey: string): boolean {
+  if (changedKey === key) return true;
+  return recursive && changedKey.startsWith(key.endsWith('/') ? key : `${key}/`);
 }
 
-function violation(watcher: Watcher, index: number, reason: string): WatchVerdict {
+function createViolation(watcher: Watcher, index: number, reason: string): WatchVerdict {
   const { name } = watcher;
   return { kind: 'violation', watcher: name, index, reason: `watcher ${name} ${reason}` };
 }
 
-function inWords({ index, key, value }: Change): string {
-  const what = value === undefined ? 'the deletion of' : `${JSON.stringify(value)} for`;
-  return `${what} ${key} (index ${index})`;
+function describeChange({ index, key, value }: Change): string {
+  const description = value === undefined ? 'the deletion of' : `${JSON.stringify(value)} for`;
+  return `${description} ${key} (index ${index})`;
 }

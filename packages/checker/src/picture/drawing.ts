@@ -20,9 +20,9 @@ export function drawScene(scene: Scene): string {
       'aria-label="Operations by client over time; the table below lists the same operations">',
     ...scene.bands.map((band) => drawBand(band, bottom)),
     ...scene.lanes.map((name, lane) => drawLane(name, lanesTop + lane * laneHeight, width)),
-    ...scene.ticks.map(({ x, at }) => drawTick(x, at, top, bottom)),
-    ...(scene.spans.length > 0 ? [drawName('key state', keyTop)] : []),
-    ...scene.spans.map((span, at) => drawSpan(span, keyTop, at === scene.spans.length - 1)),
+    ...scene.ticks.map(({ x, at: time }) => drawTick(x, time, top, bottom)),
+    ...(scene.spans.length > 0 ? [drawLaneLabel('key state', keyTop)] : []),
+    ...scene.spans.map((span, index) => drawSpan(span, keyTop, index === scene.spans.length - 1)),
     ...scene.bars.map((bar) => drawBar(bar, y(bar.lane))),
     drawOrder(scene.bars, y),
     '</svg>',
@@ -39,30 +39,30 @@ function drawBand({ row, from, to, mark }: Band, bottom: number): string {
 }
 
 function drawLane(name: string, y: number, width: number): string {
-  return `<line class="lane" x1="0" x2="${round(width)}" y1="${y}" y2="${y}"/>${drawName(name, y)}`;
+  return `<line class="lane" x1="0" x2="${round(width)}" y1="${y}" y2="${y}"/>${drawLaneLabel(name, y)}`;
 }
 
-function drawName(name: string, y: number): string {
+function drawLaneLabel(name: string, y: number): string {
   return `<text class="name" x="8" y="${y + laneHeight / 2 + 4}">${escapeHtml(name)}</text>`;
 }
 
-function drawTick(x: number, at: number, top: number, bottom: number): string {
+function drawTick(x: number, time: number, top: number, bottom: number): string {
   return (
     `<line class="tick" x1="${round(x)}" x2="${round(x)}" y1="${top}" y2="${bottom}"/>` +
-    `<text class="time" x="${round(x)}" y="${bottom + 18}">${at.toFixed(1)}</text>`
+    `<text class="time" x="${round(x)}" y="${bottom + 18}">${time.toFixed(1)}</text>`
   );
 }
 
 function drawSpan({ from, to, version }: Span, top: number, isLast: boolean): string {
-  const words = escapeHtml(describeVersion(version));
+  const description = escapeHtml(describeVersion(version));
   const y = top + (laneHeight - barHeight) / 2;
-  const space = Math.floor((to - from - 10) / 6.7);
+  const charsMax = Math.floor((to - from - 10) / 6.7);
   const label =
     version === undefined ? 'absent' : `${version.value} ${version.modifiedIndex || ''}`;
-  const short = space > 3 ? `${label.slice(0, space - 1)}…` : '';
-  const text = isLast || label.length <= space ? label : short;
+  const truncated = charsMax > 3 ? `${label.slice(0, charsMax - 1)}…` : '';
+  const text = isLast || label.length <= charsMax ? label : truncated;
   return (
-    `<g class="state${isLast ? ' last' : ''}"><title>the key is ${words}</title>` +
+    `<g class="state${isLast ? ' last' : ''}"><title>the key is ${description}</title>` +
     `<rect x="${round(from)}" y="${y}" width="${round(to - from)}" height="${barHeight}"/>` +
     `<text x="${round(from + 6)}" y="${y + 17}">${escapeHtml(text)}</text></g>`
   );
@@ -79,14 +79,17 @@ function drawOrder(bars: readonly Bar[], y: (lane: number) => number): string {
 
 function drawBar(bar: Bar, y: number): string {
   const { operation, from, to, point, role } = bar;
-  const isOpen = operation.outcome.kind === 'unknown';
+  const isUnknown = operation.outcome.kind === 'unknown';
   const isRead = operation.action.kind === 'get';
-  const classes = ['bar', role, isRead ? 'read' : 'write', ...(isOpen ? ['open'] : [])].join(' ');
-  const end = operation.returnedAt === undefined ? '' : ` to ${operation.returnedAt.toFixed(3)}`;
+  const classes = ['bar', role, isRead ? 'read' : 'write', ...(isUnknown ? ['open'] : [])].join(
+    ' ',
+  );
+  const endText =
+    operation.returnedAt === undefined ? '' : ` to ${operation.returnedAt.toFixed(3)}`;
   const member = operation.node === undefined ? '' : `, member ${operation.node}`;
   const title =
     `${describe(operation)}\n${operation.key}${member}\n` +
-    `${operation.invokedAt.toFixed(3)}${end} ms`;
+    `${operation.invokedAt.toFixed(3)}${endText} ms`;
   const dot =
     point === undefined ? '' : `<circle cx="${round(point)}" cy="${y + barHeight + 5}" r="4"/>`;
   const cross =

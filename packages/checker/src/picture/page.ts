@@ -16,26 +16,26 @@ import { renderTimeline } from './timeline.js';
 export function renderHistory(
   verdict: Verdict,
   history: History,
-  wrong: readonly string[] = [],
+  otherViolations: readonly string[] = [],
 ): string {
-  const [title, body] = render(verdict, history);
-  return htmlPage(wrong[0] ?? title, [
-    ...wrong.map((reason) => `<h1><b>✗</b> ${escapeHtml(capitalised(reason))}</h1>`),
+  const [title, body] = renderVerdict(verdict, history);
+  return htmlPage(otherViolations[0] ?? title, [
+    ...otherViolations.map((reason) => `<h1><b>✗</b> ${escapeHtml(capitalize(reason))}</h1>`),
     body,
     renderTimeline(history),
     renderGaps(history),
   ]);
 }
 
-function render(verdict: Verdict, history: History): [string, string] {
+function renderVerdict(verdict: Verdict, history: History): [string, string] {
   switch (verdict.kind) {
     case 'violation':
       return [`Not linearizable: ${verdict.key}`, renderViolation(verdict, history)];
     case 'linearizable': {
-      const { operations, keys, open } = verdict;
+      const { operations, keys, open: unknownWrites } = verdict;
       const text =
         `All ${operations} operations on ${keys} keys have a valid linearization. ` +
-        `${open} writes are indeterminate (no response).`;
+        `${unknownWrites} writes are indeterminate (no response).`;
       return ['Linearizable', `<h1><b>✓</b> Linearizable</h1><p class="reason">${text}</p>`];
     }
     case 'unknown': {
@@ -52,25 +52,25 @@ function render(verdict: Verdict, history: History): [string, string] {
 function renderViolation(violation: Violation, history: History): string {
   const { key, reason, operations, order, before } = violation;
   const scene = makeScene(violation, history);
-  const count =
+  const subject =
     operations.length === 1 ? 'This operation is' : `These ${operations.length} operations are`;
-  const earlier = scene.earlier > 0 ? ` (and ${scene.earlier} earlier ones, not shown)` : '';
+  const earlierNote = scene.earlier > 0 ? ` (and ${scene.earlier} earlier ones, not shown)` : '';
   const legend =
     order.length === 0
       ? ''
       : '<p class="note">Each bar spans one operation, from request to response. A dashed bar is an ' +
         'indeterminate operation: it got no response, so it may or may not have taken effect. Each ' +
         'operation must take effect at one instant within its bar. The dots mark such linearization ' +
-        `points${earlier}. They explain all responses before the red one, at which point the key was ` +
+        `points${earlierNote}. They explain all responses before the red one, at which point the key was ` +
         `${escapeHtml(describeVersion(before))}. The number after a value is its index. Times are in ` +
         'milliseconds, and the time axis is stretched where operations are dense.</p>';
   return [
     `<h1><b>✗</b> Not linearizable: <code>${escapeHtml(key)}</code></h1>`,
-    `<p class="reason">${escapeHtml(capitalised(reason))}.</p>`,
+    `<p class="reason">${escapeHtml(capitalize(reason))}.</p>`,
     '<p><a href="#first-error">Go to the first violation</a></p>',
     `<div class="scene">${drawScene(scene)}</div>`,
     legend,
-    `<h2>${count} enough to show the violation</h2>`,
+    `<h2>${subject} enough to show the violation</h2>`,
     '<table><tr><th>invoked (ms)<th>returned (ms)<th>client<th>member<th>key<th>operation<th>result</tr>',
     ...operations.map((operation) => renderRow(operation, operation === violation.impossible)),
     '</table>',
@@ -96,10 +96,10 @@ function renderGaps(history: History): string {
   const gaps = writeGaps(history, 5);
   if (gaps.length === 0) return '';
   const rows = gaps.map(({ from, to, milliseconds, fault }) => {
-    const during = fault === undefined ? '' : escapeHtml(fault.text);
+    const faultText = fault === undefined ? '' : escapeHtml(fault.text);
     return (
       `<tr><td>${from.toFixed(1)}<td>${to.toFixed(1)}` +
-      `<td>${milliseconds.toFixed(1)}<td>${during}</tr>`
+      `<td>${milliseconds.toFixed(1)}<td>${faultText}</tr>`
     );
   });
   return [
@@ -110,6 +110,6 @@ function renderGaps(history: History): string {
   ].join('\n');
 }
 
-function capitalised(text: string): string {
+function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }

@@ -46,38 +46,38 @@ export type Scene = {
 /** The number of operations shown from the end of the longest order. */
 const shownMax = 12;
 const characterWidth = 6.7;
-const left = 96;
+const leftMargin = 96;
 
 export function makeScene(violation: Violation, history: History): Scene {
   const { order, impossible, operations: blamed } = violation;
   const tail = order.slice(-shownMax);
   const end = impossible.returnedAt ?? impossible.invokedAt;
   const ordered = new Set(order);
-  const waiting = history.operations
+  const concurrent = history.operations
     .filter((operation) => operation.key === violation.key && !ordered.has(operation))
     .filter(({ action, outcome, invokedAt }) => {
-      const isNear = invokedAt >= (tail[0]?.invokedAt ?? 0) && action.kind !== 'get';
-      return outcome.kind !== 'unknown' || isNear;
+      const isRecentWrite = invokedAt >= (tail[0]?.invokedAt ?? 0) && action.kind !== 'get';
+      return outcome.kind !== 'unknown' || isRecentWrite;
     })
     .filter(({ invokedAt, returnedAt = Infinity }) => {
       return invokedAt <= end && returnedAt >= impossible.invokedAt;
     })
     .slice(-4);
-  const shown = [...new Set([...blamed, ...tail, impossible, ...waiting])];
-  const moments = layOut(
-    shown,
-    order.filter((operation) => shown.includes(operation)),
+  const visible = [...new Set([...blamed, ...tail, impossible, ...concurrent])];
+  const layout = computeLayout(
+    visible,
+    order.filter((operation) => visible.includes(operation)),
   );
-  const width = moments.width + 24;
-  const clients = [...new Set(shown.map(({ client }) => client))].sort((a, b) => a - b);
-  const bars = shown.map((operation): Bar => {
+  const width = layout.width + 24;
+  const clients = [...new Set(visible.map(({ client }) => client))].sort((a, b) => a - b);
+  const bars = visible.map((operation): Bar => {
     return {
       operation,
       lane: clients.indexOf(operation.client),
-      from: moments.call.get(operation) ?? left,
-      to: moments.end.get(operation) ?? width,
+      from: layout.call.get(operation) ?? leftMargin,
+      to: layout.end.get(operation) ?? width,
       label: labelOf(operation),
-      point: moments.point.get(operation),
+      point: layout.point.get(operation),
       role:
         operation === impossible ? 'impossible' : blamed.includes(operation) ? 'blamed' : 'other',
     };
@@ -85,15 +85,15 @@ export function makeScene(violation: Violation, history: History): Scene {
   return {
     lanes: clients.map((client) => `client ${client}`),
     bars,
-    spans: spansOf(order, moments.point, moments.call.get(impossible) ?? width, width),
-    bands: bandsOf(history.marks, moments.times, width),
-    ticks: ticksOf(moments.times),
+    spans: buildSpans(order, layout.point, layout.call.get(impossible) ?? width, width),
+    bands: buildBands(history.marks, layout.times, width),
+    ticks: selectTicks(layout.times),
     width,
-    earlier: order.filter((operation) => !shown.includes(operation)).length,
+    earlier: order.filter((operation) => !visible.includes(operation)).length,
   };
 }
 
-type Moments = {
+type Layout = {
   readonly call: ReadonlyMap<Operation, number>;
   readonly end: ReadonlyMap<Operation, number>;
   readonly point: ReadonlyMap<Operation, number>;
@@ -106,46 +106,46 @@ type Moments = {
  * Assigns an x coordinate to each invocation, linearization point and return, keeping the events
  * apart and each bar wide enough for its label.
  */
-function layOut(shown: readonly Operation[], order: readonly Operation[]): Moments {
+function computeLayout(visible: readonly Operation[], order: readonly Operation[]): Layout {
   const events: { at: number; rank: number; operation: Operation }[] = [];
-  for (const operation of shown) {
+  for (const operation of visible) {
     events.push({ at: operation.invokedAt, rank: 0, operation });
     const { returnedAt, outcome } = operation;
     if (returnedAt === undefined || outcome.kind === 'unknown') continue;
     events.push({ at: returnedAt, rank: 2, operation });
   }
-  let now = -Infinity;
+  let pointTime = -Infinity;
   for (const operation of order) {
-    now = Math.max(now, operation.invokedAt);
-    events.push({ at: now, rank: 1, operation });
+    pointTime = Math.max(pointTime, operation.invokedAt);
+    events.push({ at: pointTime, rank: 1, operation });
   }
   events.sort((a, b) => a.at - b.at || a.rank - b.rank);
-  const call = new Map<Operation, number>();
-  const point = new Map<Operation, number>();
-  const end = new Map<Operation, number>();
+  const invocationX = new Map<Operation, number>();
+  const pointX = new Map<Operation, number>();
+  const returnX = new Map<Operation, number>();
   const times: { at: number; x: number }[] = [];
-  let x = left;
-  let widest = left;
-  for (const { at, rank, operation } of events) {
+  let x = leftMargin;
+  let maxX = leftMargin;
+  for (const { at: time, rank, operation } of events) {
     x += rank === 1 ? 16 : 8;
-    const words = labelOf(operation).length * characterWidth + 16;
-    if (rank === 2) x = Math.max(x, (call.get(operation) ?? x) + words);
-    widest = Math.max(widest, x, rank === 0 ? x + words : 0);
-    [call, point, end][rank]?.set(operation, x);
-    if (times.at(-1)?.at !== at) times.push({ at, x });
+    const labelWidth = labelOf(operation).length * characterWidth + 16;
+    if (rank === 2) x = Math.max(x, (invocationX.get(operation) ?? x) + labelWidth);
+    maxX = Math.max(maxX, x, rank === 0 ? x + labelWidth : 0);
+    [invocationX, pointX, returnX][rank]?.set(operation, x);
+    if (times.at(-1)?.at !== time) times.push({ at: time, x });
   }
-  return { call, point, end, times, width: widest };
+  return { call: invocationX, point: pointX, end: returnX, times, width: maxX };
 }
 
-function spansOf(
+function buildSpans(
   order: readonly Operation[],
   points: ReadonlyMap<Operation, number>,
-  last: number,
+  impossibleX: number,
   width: number,
 ): Span[] {
   const spans: Span[] = [];
   let version: Version | undefined;
-  let from = left;
+  let from = leftMargin;
   for (const operation of order) {
     const next = versionAfter(operation, version);
     if (next === version) continue;
@@ -157,38 +157,38 @@ function spansOf(
     version = next;
   }
   if (order.length > 0)
-    spans.push({ from, to: Math.min(width, Math.max(last, from) + 120), version });
+    spans.push({ from, to: Math.min(width, Math.max(impossibleX, from) + 120), version });
   return spans.filter((span) => span.to > span.from);
 }
 
 /** Interpolates the x coordinate of `time` between the two nearest laid-out times. */
-function placeOf(at: number, times: Moments['times'], width: number): number {
-  const next = times.findIndex((time) => time.at >= at);
+function timeToX(time: number, times: Layout['times'], width: number): number {
+  const next = times.findIndex((entry) => entry.at >= time);
   const [before, after] = [times[next - 1], times[next]];
   if (after === undefined) return width;
-  if (before === undefined) return after.at === at ? after.x : left;
-  return before.x + ((after.x - before.x) * (at - before.at)) / (after.at - before.at);
+  if (before === undefined) return after.at === time ? after.x : leftMargin;
+  return before.x + ((after.x - before.x) * (time - before.at)) / (after.at - before.at);
 }
 
-function bandsOf(marks: readonly Mark[], times: Moments['times'], width: number): Band[] {
+function buildBands(marks: readonly Mark[], times: Layout['times'], width: number): Band[] {
   const [first, last] = [times[0]?.at ?? 0, times.at(-1)?.at ?? 0];
   return marks
-    .filter(({ at, until = at }) => until >= first && at <= last)
+    .filter(({ at: startedAt, until = startedAt }) => until >= first && startedAt <= last)
     .map((mark, row) => {
-      const from = placeOf(mark.at, times, width);
+      const from = timeToX(mark.at, times, width);
       return {
         row,
         mark,
         from,
-        to: Math.max(from + 3, placeOf(mark.until ?? mark.at, times, width)),
+        to: Math.max(from + 3, timeToX(mark.until ?? mark.at, times, width)),
       };
     });
 }
 
-function ticksOf(times: Moments['times']): { x: number; at: number }[] {
+function selectTicks(times: Layout['times']): { x: number; at: number }[] {
   const ticks: { x: number; at: number }[] = [];
-  for (const time of times) {
-    if (time.x - (ticks.at(-1)?.x ?? -Infinity) >= 84) ticks.push(time);
+  for (const entry of times) {
+    if (entry.x - (ticks.at(-1)?.x ?? -Infinity) >= 84) ticks.push(entry);
   }
   return ticks;
 }

@@ -4,83 +4,94 @@
 import type { History, Mark, Operation } from '../history/history.js';
 import { escapeHtml } from './escape.js';
 
-const slices = 240;
-const sliceWidth = 4;
-const left = 96;
-const width = left + slices * sliceWidth;
+const bucketCount = 240;
+const bucketWidth = 4;
+const leftMargin = 96;
+const width = leftMargin + bucketCount * bucketWidth;
 const laneHeight = 44;
 const barMax = 26;
 const rowHeight = 15;
 const characterWidth = 6.7;
-const ticks = 6;
+const tickIntervals = 6;
 
 type Extent = { readonly from: number; readonly to: number };
 
 /** Returns an SVG, or '' for a history without operations. Times are relative to the first request. */
 export function renderTimeline({ operations, marks }: History): string {
-  const extent = extentOf(operations, marks);
+  const extent = findTimeExtent(operations, marks);
   if (extent === undefined) return '';
-  const x = ({ from, to }: Extent, at: number): number =>
-    left + ((at - from) / (to - from)) * (width - left);
-  const place = (at: number): number => Math.min(width, Math.max(left, x(extent, at)));
+  const timeToX = ({ from, to }: Extent, time: number): number =>
+    leftMargin + ((time - from) / (to - from)) * (width - leftMargin);
+  const toX = (time: number): number =>
+    Math.min(width, Math.max(leftMargin, timeToX(extent, time)));
   const members = [...new Set(operations.map(({ node = '' }) => node))].filter(
     (name) => name !== '',
   );
   const lanes = members.sort().map((name) => ({
     name,
-    ...countsOf(
+    ...countByBucket(
       operations.filter(({ node }) => node === name),
       extent,
     ),
   }));
-  const all = lanes.length === 0 ? [{ name: 'responses', ...countsOf(operations, extent) }] : lanes;
-  const most = Math.max(1, ...all.flatMap(({ answered, open }) => [...answered, ...open]));
-  const bands = rowsOf(marks, place);
+  const drawnLanes =
+    lanes.length === 0 ? [{ name: 'responses', ...countByBucket(operations, extent) }] : lanes;
+  const countMax = Math.max(
+    1,
+    ...drawnLanes.flatMap(({ answered: responded, open: failed }) => [...responded, ...failed]),
+  );
+  const bands = assignRows(marks, toX);
   const top = 8 + (1 + Math.max(-1, ...bands.map(({ row }) => row))) * rowHeight;
-  const bottom = top + all.length * laneHeight;
+  const bottom = top + drawnLanes.length * laneHeight;
   return [
     '<h2>Timeline of the whole run</h2>',
     `<div class="scene"><svg width="${width + 24}" height="${bottom + 30}" role="img" ` +
       'aria-label="Faults, elections, and responses of each member over time">',
     ...bands.map((band) => drawMark(band, bottom)),
-    ...all.map((lane, i) => drawLane(lane, top + i * laneHeight, most)),
-    ...Array.from({ length: ticks + 1 }, (_, i) => {
-      const at = left + (i * (width - left)) / ticks;
-      const seconds = ((i / ticks) * (extent.to - extent.from)) / 1_000;
-      return `<text class="time" x="${round(at)}" y="${bottom + 18}">${seconds.toFixed(1)} s</text>`;
+    ...drawnLanes.map((lane, i) => drawLane(lane, top + i * laneHeight, countMax)),
+    ...Array.from({ length: tickIntervals + 1 }, (_, i) => {
+      const tickX = leftMargin + (i * (width - leftMargin)) / tickIntervals;
+      const seconds = ((i / tickIntervals) * (extent.to - extent.from)) / 1_000;
+      return `<text class="time" x="${round(tickX)}" y="${bottom + 18}">${seconds.toFixed(1)} s</text>`;
     }),
     '</svg></div>',
     '<p class="note">Bars above a line count the responses of that member. Bars below it count ' +
       'requests that failed with no effect or got no response. The scale goes up to ' +
-      `${most} requests per ${((extent.to - extent.from) / slices).toFixed(0)} ms.</p>`,
+      `${countMax} requests per ${((extent.to - extent.from) / bucketCount).toFixed(0)} ms.</p>`,
   ].join('\n');
 }
 
 /** Spans from the first invocation to the last return or the start of the last mark, whichever is later. */
-function extentOf(operations: readonly Operation[], marks: readonly Mark[]): Extent | undefined {
+function findTimeExtent(
+  operations: readonly Operation[],
+  marks: readonly Mark[],
+): Extent | undefined {
   let [from, to] = [Infinity, -Infinity];
   for (const { invokedAt, returnedAt = invokedAt } of operations) {
     from = Math.min(from, invokedAt);
     to = Math.max(to, returnedAt);
   }
-  for (const { at } of marks) to = Math.max(to, at);
+  for (const { at: time } of marks) to = Math.max(to, time);
   return from < to ? { from, to } : undefined;
 }
 
 type Counts = { readonly answered: readonly number[]; readonly open: readonly number[] };
 
-function countsOf(operations: readonly Operation[], { from, to }: Extent): Counts {
-  const answered = new Array<number>(slices).fill(0);
-  const open = new Array<number>(slices).fill(0);
+function countByBucket(operations: readonly Operation[], { from, to }: Extent): Counts {
+  const responded = new Array<number>(bucketCount).fill(0);
+  const failed = new Array<number>(bucketCount).fill(0);
   for (const { invokedAt, returnedAt = invokedAt, outcome } of operations) {
-    const slice = Math.min(slices - 1, Math.floor(((returnedAt - from) / (to - from)) * slices));
-    const counts = outcome.kind === 'unknown' || outcome.kind === 'not-taken' ? open : answered;
-    counts[slice] = (counts[slice] ?? 0) + 1;
+    const bucket = Math.min(
+      bucketCount - 1,
+      Math.floor(((returnedAt - from) / (to - from)) * bucketCount),
+    );
+    const counts = outcome.kind === 'unknown' || outcome.kind === 'not-taken' ? failed : responded;
+    counts[bucket] = (counts[bucket] ?? 0) + 1;
   }
-  return { answered, open };
+  return { answered: responded, open: failed };
 }
 
-type Placed = {
+type PositionedMark = {
   readonly mark: Mark;
   readonly row: number;
   readonly from: number;
@@ -88,19 +99,22 @@ type Placed = {
 };
 
 /** Places each mark in the first row where it and its label do not overlap an earlier mark. */
-function rowsOf(marks: readonly Mark[], place: (at: number) => number): readonly Placed[] {
-  const ends: number[] = [];
+function assignRows(
+  marks: readonly Mark[],
+  toX: (time: number) => number,
+): readonly PositionedMark[] {
+  const rowEnds: number[] = [];
   return marks.map((mark) => {
-    const from = place(mark.at);
-    const to = Math.max(from + 2, place(mark.until ?? mark.at));
-    const free = ends.findIndex((end) => end <= from);
-    const row = free < 0 ? ends.length : free;
-    ends[row] = Math.max(to, from + (mark.text.length + 2) * characterWidth);
+    const from = toX(mark.at);
+    const to = Math.max(from + 2, toX(mark.until ?? mark.at));
+    const freeRow = rowEnds.findIndex((end) => end <= from);
+    const row = freeRow < 0 ? rowEnds.length : freeRow;
+    rowEnds[row] = Math.max(to, from + (mark.text.length + 2) * characterWidth);
     return { mark, row, from, to };
   });
 }
 
-function drawMark({ mark, row, from, to }: Placed, bottom: number): string {
+function drawMark({ mark, row, from, to }: PositionedMark, bottom: number): string {
   const name = escapeHtml(mark.text);
   return (
     `<g class="band ${mark.kind}"><title>${mark.kind}: ${name}</title>` +
@@ -109,21 +123,24 @@ function drawMark({ mark, row, from, to }: Placed, bottom: number): string {
   );
 }
 
-function drawLane(lane: Counts & { readonly name: string }, y: number, most: number): string {
-  const line = y + barMax + 4;
-  const bars = (counts: readonly number[], way: 1 | -1): string =>
+function drawLane(lane: Counts & { readonly name: string }, y: number, countMax: number): string {
+  const baseline = y + barMax + 4;
+  const drawBars = (counts: readonly number[], direction: 1 | -1): string =>
     counts
       .map((count, i) => {
         if (count === 0) return '';
-        const height = Math.max(1.5, (count / most) * (way < 0 ? barMax : laneHeight - barMax - 6));
-        return `M${left + i * sliceWidth} ${line}v${round(way * height)}h${sliceWidth - 1}v${round(-way * height)}z`;
+        const height = Math.max(
+          1.5,
+          (count / countMax) * (direction < 0 ? barMax : laneHeight - barMax - 6),
+        );
+        return `M${leftMargin + i * bucketWidth} ${baseline}v${round(direction * height)}h${bucketWidth - 1}v${round(-direction * height)}z`;
       })
       .join('');
   return [
-    `<text class="name" x="8" y="${line}">${escapeHtml(lane.name)}</text>`,
-    `<path class="answered" d="${bars(lane.answered, -1)}"/>`,
-    `<path class="unanswered" d="${bars(lane.open, 1)}"/>`,
-    `<line class="lane" x1="${left}" x2="${width}" y1="${line}" y2="${line}"/>`,
+    `<text class="name" x="8" y="${baseline}">${escapeHtml(lane.name)}</text>`,
+    `<path class="answered" d="${drawBars(lane.answered, -1)}"/>`,
+    `<path class="unanswered" d="${drawBars(lane.open, 1)}"/>`,
+    `<line class="lane" x1="${leftMargin}" x2="${width}" y1="${baseline}" y2="${baseline}"/>`,
   ].join('');
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkHistory, jepsenRegister, readJepsen, writeJepsen } from '../../src/index.js';
 
-const folder = process.env['CORRAL_JEPSEN'];
+const jepsenDir = process.env['CORRAL_JEPSEN'];
 
 it('reads and checks log lines, and round-trips them through EDN maps', () => {
   const log = [
@@ -25,10 +25,10 @@ it('reads and checks log lines, and round-trips them through EDN maps', () => {
     kind: 'violation',
     reason: 'client 0 read and got "1", but the key was "2" at that point',
   });
-  const again = readJepsen(writeJepsen(history));
-  expect(again).toEqual(history);
-  const [first = '', ...others] = log;
-  expect(readJepsen([`\ufeff${first}`, ...others])).toEqual(history);
+  const roundTripped = readJepsen(writeJepsen(history));
+  expect(roundTripped).toEqual(history);
+  const [first = '', ...otherLines] = log;
+  expect(readJepsen([`\ufeff${first}`, ...otherLines])).toEqual(history);
 });
 
 it('reports the line number of an invalid event', () => {
@@ -41,22 +41,25 @@ it('reports the line number of an invalid event', () => {
 });
 
 it("agrees with Porcupine's verdicts on the logs of an early etcd", (context) => {
-  if (folder === undefined) {
+  if (jepsenDir === undefined) {
     context.skip('Jepsen histories are not checked: set CORRAL_JEPSEN to their directory');
     return;
   }
-  const tests = readFileSync(join(folder, 'porcupine_test.go'), 'utf8');
-  const known = [...tests.matchAll(/checkJepsen\(t, (\d+), (true|false)\)/g)];
-  const wrong: string[] = [];
+  const goTestSource = readFileSync(join(jepsenDir, 'porcupine_test.go'), 'utf8');
+  const expectedVerdicts = [...goTestSource.matchAll(/checkJepsen\(t, (\d+), (true|false)\)/g)];
+  const mismatches: string[] = [];
 
-  for (const [, number = '', legal] of known) {
-    const path = join(folder, `etcd_${number.padStart(3, '0')}.log`);
+  for (const [, logNumber = '', isLinearizable] of expectedVerdicts) {
+    const path = join(jepsenDir, `etcd_${logNumber.padStart(3, '0')}.log`);
     expect(existsSync(path), path).toBe(true);
     const history = readJepsen(readFileSync(path, 'utf8').split('\n'));
     const { kind } = checkHistory(history, { initial: jepsenRegister });
-    if (kind !== (legal === 'true' ? 'linearizable' : 'violation')) wrong.push(`${path}: ${kind}`);
+    if (kind !== (isLinearizable === 'true' ? 'linearizable' : 'violation'))
+      mismatches.push(`${path}: ${kind}`);
   }
 
-  console.log(`${known.length - wrong.length} of ${known.length} verdicts agree`);
-  expect(wrong).toEqual([]);
+  console.log(
+    `${expectedVerdicts.length - mismatches.length} of ${expectedVerdicts.length} verdicts agree`,
+  );
+  expect(mismatches).toEqual([]);
 });

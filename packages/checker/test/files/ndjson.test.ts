@@ -4,7 +4,8 @@ import { HistoryFormatError, readHistory, writeHistory, type History } from '../
 import { makeHistory } from '../support/make-history.js';
 
 const meta = '{"kind":"meta","format":"corral-history/1"}';
-const call = '{"t":1,"kind":"invoke","op":0,"client":1,"f":"get","key":"/a","in":{"quorum":true}}';
+const invocation =
+  '{"t":1,"kind":"invoke","op":0,"client":1,"f":"get","key":"/a","in":{"quorum":true}}';
 
 describe('NDJSON history files', () => {
   it('round-trips operations, marks and metadata', () => {
@@ -15,21 +16,23 @@ describe('NDJSON history files', () => {
 
     const lines = [...writeHistory(history, { seed: 7 })];
 
-    const { meta: read, history: again } = readHistory(lines);
-    expect(read).toEqual({ seed: 7 });
-    expect(again.marks).toEqual(marks);
-    expect(new Set(again.operations.map(toText))).toEqual(new Set(operations.map(toText)));
+    const { meta: readMeta, history: roundTripped } = readHistory(lines);
+    expect(readMeta).toEqual({ seed: 7 });
+    expect(roundTripped.marks).toEqual(marks);
+    expect(new Set(roundTripped.operations.map(toCanonicalJson))).toEqual(
+      new Set(operations.map(toCanonicalJson)),
+    );
     expect(lines[0]).toBe('{"kind":"meta","format":"corral-history/1","seed":7}');
   });
 
   it('accepts a byte order mark', () => {
-    const { history } = readHistory([`\ufeff${meta}`, call]);
+    const { history } = readHistory([`\ufeff${meta}`, invocation]);
 
     expect(history.operations).toHaveLength(1);
   });
 
   it('distinguishes a v3 put from a set', () => {
-    const put = call.replace('"get"', '"put"').replace('"quorum":true', '"value":"x"');
+    const put = invocation.replace('"get"', '"put"').replace('"quorum":true', '"value":"x"');
 
     const { history } = readHistory([meta, put]);
 
@@ -40,11 +43,11 @@ describe('NDJSON history files', () => {
   it('round-trips lock holds and watchers', () => {
     const times = { ttl: 2_000, renewedAt: 1.5, leftAt: 2, seenAt: 3 };
     const hold = { client: 1, lock: '/locks/a', createRevision: 4, ...times };
-    const seen = [
+    const changes = [
       { index: 5, key: '/a/x', value: '1' },
       { index: 6, key: '/a/x', value: undefined },
     ];
-    const watcher = { name: 'w1', key: '/a', recursive: true, changes: seen };
+    const watcher = { name: 'w1', key: '/a', recursive: true, changes };
     const history: History = {
       operations: [],
       marks: [],
@@ -65,7 +68,7 @@ describe('NDJSON history files', () => {
   });
 
   it.each([
-    [[call], `line 1: expected ${meta.slice(0, -1)}, ...} first`],
+    [[invocation], `line 1: expected ${meta.slice(0, -1)}, ...} first`],
     [[], 'line 0: the file is empty'],
     [[meta, 'what'], 'line 2: not a JSON object: what'],
     [
@@ -75,13 +78,13 @@ describe('NDJSON history files', () => {
     [[meta, '{"kind":"hold","client":1}'], 'line 2: "ttl" must be a number'],
     [[meta, '{"kind":"watcher","name":"a"}'], 'line 2: "key" must be a string'],
     [[meta, '{"kind":"change","watcher":"a"}'], 'line 2: unknown watcher a'],
-    [[meta, call, call], 'line 3: operation 0 is invoked twice'],
+    [[meta, invocation, invocation], 'line 3: operation 0 is invoked twice'],
     [[meta, '{"t":1,"kind":"ok","op":4}'], 'line 2: operation 4 completes but was never invoked'],
-    [[meta, call.replace('"t":1', '"t":"1"')], 'line 2: "t" must be a number'],
-    [[meta, call.replace('"/a"', '7')], 'line 2: "key" must be a string'],
-    [[meta, call.replace('"quorum":true', '')], 'line 2: "in" of get is missing "quorum"'],
+    [[meta, invocation.replace('"t":1', '"t":"1"')], 'line 2: "t" must be a number'],
+    [[meta, invocation.replace('"/a"', '7')], 'line 2: "key" must be a string'],
+    [[meta, invocation.replace('"quorum":true', '')], 'line 2: "in" of get is missing "quorum"'],
     [
-      [meta, call, '{"t":2,"kind":"fail","op":0,"err":"no"}'],
+      [meta, invocation, '{"t":2,"kind":"fail","op":0,"err":"no"}'],
       'line 3: "err" must be one of not-taken, not-found, exists, compare-failed',
     ],
   ])('reports the line number of invalid input (case %#)', (lines, message) => {
@@ -91,7 +94,7 @@ describe('NDJSON history files', () => {
 });
 
 /** Serializes with sorted keys and without undefined fields, so that equivalent objects compare equal. */
-function toText(value: object): string {
+function toCanonicalJson(value: object): string {
   return JSON.stringify(value, (_name, inner: unknown) =>
     typeof inner === 'object' && inner !== null
       ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))

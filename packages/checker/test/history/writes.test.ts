@@ -20,7 +20,7 @@ function write(time: number, value: string, index: number, key = '/a'): Operatio
   };
 }
 
-function final(value: string, modifiedIndex: number): ReadonlyMap<string, Version> {
+function finalState(value: string, modifiedIndex: number): ReadonlyMap<string, Version> {
   return new Map([['/a', { value, modifiedIndex, createdIndex: modifiedIndex }]]);
 }
 
@@ -28,43 +28,43 @@ describe('lostWrites', () => {
   const operations = [write(0, 'a', 5), write(2, 'b', 7)];
 
   it('returns the writes that are newer than the final state or missing from it', () => {
-    expect(lostWrites({ operations, marks: [] }, final('b', 7))).toEqual([]);
-    expect(lostWrites({ operations, marks: [] }, final('c', 8))).toEqual([]);
-    expect(lostWrites({ operations, marks: [] }, final('a', 5))).toEqual([operations[1]]);
+    expect(lostWrites({ operations, marks: [] }, finalState('b', 7))).toEqual([]);
+    expect(lostWrites({ operations, marks: [] }, finalState('c', 8))).toEqual([]);
+    expect(lostWrites({ operations, marks: [] }, finalState('a', 5))).toEqual([operations[1]]);
     expect(lostWrites({ operations, marks: [] }, new Map())).toEqual(operations);
   });
 
   it('does not report a missing key that a delete may have removed', () => {
-    const removal: Operation = {
+    const unknownDelete: Operation = {
       ...write(4, '', 0),
       action: { kind: 'delete' },
       returnedAt: undefined,
       outcome: { kind: 'unknown' },
     };
 
-    const lost = lostWrites({ operations: [...operations, removal], marks: [] }, new Map());
+    const lost = lostWrites({ operations: [...operations, unknownDelete], marks: [] }, new Map());
 
     expect(lost).toEqual([]);
   });
 });
 
 describe('writeGaps', () => {
-  const kill: Mark = { at: 1_500, kind: 'fault', text: 'kill n1' };
+  const killFault: Mark = { at: 1_500, kind: 'fault', text: 'kill n1' };
 
   it('attributes the longest gap to its fault, and excludes idle time', () => {
-    const slow = { ...write(1_400, 'b', 7), returnedAt: 2_900 };
-    const operations = [write(0, 'a', 5), slow, write(9_000, 'c', 8)];
+    const slowWrite = { ...write(1_400, 'b', 7), returnedAt: 2_900 };
+    const operations = [write(0, 'a', 5), slowWrite, write(9_000, 'c', 8)];
 
-    const [longest, next] = writeGaps({ operations, marks: [kill] });
+    const [longest, next] = writeGaps({ operations, marks: [killFault] });
 
-    expect(longest).toEqual({ from: 1_400, to: 2_900, milliseconds: 1_500, fault: kill });
+    expect(longest).toEqual({ from: 1_400, to: 2_900, milliseconds: 1_500, fault: killFault });
     expect(next?.milliseconds).toBe(1);
   });
 
   it('ends the gap at the last attempt if no later write succeeds', () => {
-    const refused = { ...write(2_000, 'b', 7), outcome: { kind: 'not-taken' } as const };
+    const failedWrite = { ...write(2_000, 'b', 7), outcome: { kind: 'not-taken' } as const };
 
-    const gaps = writeGaps({ operations: [write(0, 'a', 5), refused], marks: [] });
+    const gaps = writeGaps({ operations: [write(0, 'a', 5), failedWrite], marks: [] });
 
     expect(gaps[0]).toMatchObject({ from: 2_000, to: 2_001 });
   });

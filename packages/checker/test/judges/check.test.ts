@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { checkHistory, type Action, type Operation, type Outcome } from '../../src/index.js';
 
 const get: Action = { kind: 'get', quorum: true };
-const plain: Action = { kind: 'get', quorum: false };
+const nonQuorumGet: Action = { kind: 'get', quorum: false };
 const unknown: Outcome = { kind: 'unknown' };
 
-function at(
+function operation(
   [invokedAt, returnedAt]: readonly [number, number?],
   action: Action,
   outcome: Outcome,
@@ -20,7 +20,7 @@ function set(value: string): Action {
   return { kind: 'set', value };
 }
 
-function told(value: string, index: number): Outcome {
+function ok(value: string, index: number): Outcome {
   const node = { value, modifiedIndex: index, createdIndex: index };
   return { kind: 'ok', node, previous: undefined };
 }
@@ -32,9 +32,9 @@ function check(operations: readonly Operation[], options = {}): ReturnType<typeo
 describe('checkHistory', () => {
   it('explains a stale read with the write that it missed', () => {
     const verdict = check([
-      at([0, 1], set('a'), told('a', 5)),
-      at([2, 3], set('b'), told('b', 9)),
-      at([7, 8], get, told('a', 5), 1),
+      operation([0, 1], set('a'), ok('a', 5)),
+      operation([2, 3], set('b'), ok('b', 9)),
+      operation([7, 8], get, ok('a', 5), 1),
     ]);
 
     expect(verdict).toMatchObject({
@@ -49,30 +49,37 @@ describe('checkHistory', () => {
 
   it("lets a v3 put keep a key's createdIndex until the key is deleted", () => {
     const put = (value: string): Action => ({ kind: 'set', value, isPut: true });
-    const made = (value: string, modifiedIndex: number, createdIndex: number): Outcome => {
+    const okVersion = (value: string, modifiedIndex: number, createdIndex: number): Outcome => {
       return { kind: 'ok', node: { value, modifiedIndex, createdIndex }, previous: undefined };
     };
-    const gone: Outcome = { kind: 'ok', node: undefined, previous: undefined, index: 8 };
-    const begin = [at([0, 1], put('a'), made('a', 5, 5)), at([2, 3], put('b'), made('b', 6, 5))];
-    const remove = at([4, 5], { kind: 'delete' }, gone);
+    const deleted: Outcome = { kind: 'ok', node: undefined, previous: undefined, index: 8 };
+    const initialPuts = [
+      operation([0, 1], put('a'), okVersion('a', 5, 5)),
+      operation([2, 3], put('b'), okVersion('b', 6, 5)),
+    ];
+    const deletion = operation([4, 5], { kind: 'delete' }, deleted);
 
-    const again = (created: number) => at([6, 7], put('c'), made('c', 9, created));
+    const thirdPut = (createdIndex: number) =>
+      operation([6, 7], put('c'), okVersion('c', 9, createdIndex));
 
-    expect(check([...begin, remove, again(9)])).toMatchObject({ kind: 'linearizable' });
-    expect(check([...begin, remove, again(5)])).toMatchObject({ kind: 'violation' });
-    expect(check([...begin, again(9)])).toMatchObject({ kind: 'violation' });
+    expect(check([...initialPuts, deletion, thirdPut(9)])).toMatchObject({ kind: 'linearizable' });
+    expect(check([...initialPuts, deletion, thirdPut(5)])).toMatchObject({ kind: 'violation' });
+    expect(check([...initialPuts, thirdPut(9)])).toMatchObject({ kind: 'violation' });
     expect(
-      check([at([0, 1], set('a'), told('a', 5)), at([2, 3], set('b'), made('b', 6, 5))]),
+      check([
+        operation([0, 1], set('a'), ok('a', 5)),
+        operation([2, 3], set('b'), okVersion('b', 6, 5)),
+      ]),
     ).toEqual(expect.objectContaining({ reason: expect.stringContaining('as "put"') as string }));
   });
 
   it('does not explain a response with a write that was invoked later', () => {
-    const blind = (value: string): Outcome => told(value, 0);
+    const okWithoutIndex = (value: string): Outcome => ok(value, 0);
     const verdict = check([
-      at([0, 1], set('a'), blind('a')),
-      at([2, 3], set('b'), blind('b')),
-      at([4, 5], get, blind('a'), 1),
-      at([6, 7], set('a'), blind('a')),
+      operation([0, 1], set('a'), okWithoutIndex('a')),
+      operation([2, 3], set('b'), okWithoutIndex('b')),
+      operation([4, 5], get, okWithoutIndex('a'), 1),
+      operation([6, 7], set('a'), okWithoutIndex('a')),
     ]);
 
     expect(verdict).toMatchObject({
@@ -82,80 +89,105 @@ describe('checkHistory', () => {
   });
 
   it('treats operations with touching intervals as concurrent', () => {
-    const operations = [at([0, 1], set('a'), told('a', 5)), at([1, 2], set('b'), told('b', 4))];
+    const operations = [
+      operation([0, 1], set('a'), ok('a', 5)),
+      operation([1, 2], set('b'), ok('b', 4)),
+    ];
 
     expect(check(operations)).toMatchObject({ kind: 'linearizable', operations: 2, keys: 1 });
   });
 
   it('lets a write with an unknown outcome take effect late or never, but not twice', () => {
-    const lost = at([0], set('b'), unknown);
-    const first = at([1, 2], set('a'), told('a', 5));
-    const late = at([9, 10], get, told('b', 7));
+    const unknownWrite = operation([0], set('b'), unknown);
+    const firstWrite = operation([1, 2], set('a'), ok('a', 5));
+    const lateRead = operation([9, 10], get, ok('b', 7));
 
-    expect(check([lost, first, late])).toMatchObject({ kind: 'linearizable', open: 1 });
-    expect(check([lost, first])).toMatchObject({ kind: 'linearizable' });
-    const twice = [lost, first, late, at([11, 12], set('c'), told('c', 8))];
-    expect(check([...twice, at([13, 14], get, told('b', 9))])).toMatchObject({ kind: 'violation' });
+    expect(check([unknownWrite, firstWrite, lateRead])).toMatchObject({
+      kind: 'linearizable',
+      open: 1,
+    });
+    expect(check([unknownWrite, firstWrite])).toMatchObject({ kind: 'linearizable' });
+    const withOverwrite = [
+      unknownWrite,
+      firstWrite,
+      lateRead,
+      operation([11, 12], set('c'), ok('c', 8)),
+    ];
+    expect(check([...withOverwrite, operation([13, 14], get, ok('b', 9))])).toMatchObject({
+      kind: 'violation',
+    });
   });
 
   it("resolves writes with an unknown outcome from the members' logs", () => {
-    const operations = [at([0], set('b'), unknown), at([9, 10], get, told('b', 7))];
+    const operations = [operation([0], set('b'), unknown), operation([9, 10], get, ok('b', 7))];
 
-    const never = check(operations, { committed: () => 'never' });
+    const neverCommitted = check(operations, { committed: () => 'never' });
     expect(check(operations, { committed: () => 7 })).toMatchObject({ kind: 'linearizable' });
-    expect(never).toMatchObject({ reason: '"b" was seen with index 7, but no client wrote it' });
+    expect(neverCommitted).toMatchObject({
+      reason: '"b" was seen with index 7, but no client wrote it',
+    });
     expect(check(operations, { committed: () => 8 })).toMatchObject({ kind: 'violation' });
   });
 
   it('allows a stale non-quorum read, unless the member already returned a newer index to that client', () => {
-    const writes = [at([0, 1], set('a'), told('a', 5)), at([2, 3], set('b'), told('b', 9))];
-    const old = at([5, 6], plain, told('a', 5), 1);
-    const fresh = at([5, 6], plain, told('b', 9), 1);
+    const writes = [
+      operation([0, 1], set('a'), ok('a', 5)),
+      operation([2, 3], set('b'), ok('b', 9)),
+    ];
+    const staleRead = operation([5, 6], nonQuorumGet, ok('a', 5), 1);
+    const freshRead = operation([5, 6], nonQuorumGet, ok('b', 9), 1);
 
-    expect(check([...writes, old])).toMatchObject({ kind: 'linearizable' });
-    expect(check([...writes, fresh, at([7, 8], plain, told('a', 5), 1)])).toMatchObject({
+    expect(check([...writes, staleRead])).toMatchObject({ kind: 'linearizable' });
+    expect(
+      check([...writes, freshRead, operation([7, 8], nonQuorumGet, ok('a', 5), 1)]),
+    ).toMatchObject({
       reason:
         'client 1 read without quorum and got "a" (index 5), which index 9 had overwritten, ' +
         'although the same member had returned index 9 to this client',
     });
-    expect(check([...writes, at([1.2, 1.5], plain, told('b', 9), 1)])).toMatchObject({
+    expect(check([...writes, operation([1.2, 1.5], nonQuorumGet, ok('b', 9), 1)])).toMatchObject({
       kind: 'violation',
     });
   });
 
   it('rejects a non-quorum read that misses a key its member had, unless the key may have been deleted', () => {
-    const write = at([0, 1], set('a'), told('a', 5));
-    const miss = (index?: number): Operation => {
-      const told = index === undefined ? {} : { index };
-      return at([6, 7], plain, { kind: 'ok', node: undefined, previous: undefined, ...told }, 1);
+    const write = operation([0, 1], set('a'), ok('a', 5));
+    const absentRead = (index?: number): Operation => {
+      const indexField = index === undefined ? {} : { index };
+      return operation(
+        [6, 7],
+        nonQuorumGet,
+        { kind: 'ok', node: undefined, previous: undefined, ...indexField },
+        1,
+      );
     };
     const removal: Action = { kind: 'delete' };
-    const gone: Outcome = {
+    const deleted: Outcome = {
       kind: 'ok',
       node: undefined,
       previous: { value: 'a', modifiedIndex: 5, createdIndex: 5 },
       index: 8,
     };
 
-    expect(check([write, miss(4)])).toMatchObject({ kind: 'linearizable' });
-    expect(check([write, miss()])).toMatchObject({ kind: 'linearizable' });
-    expect(check([write, miss(9)])).toMatchObject({
+    expect(check([write, absentRead(4)])).toMatchObject({ kind: 'linearizable' });
+    expect(check([write, absentRead()])).toMatchObject({ kind: 'linearizable' });
+    expect(check([write, absentRead(9)])).toMatchObject({
       reason:
         'client 1 read without quorum and got absent, although the key was set at index 5 ' +
         'and the member had reached index 9',
     });
-    expect(check([write, at([2], removal, unknown), miss(9)])).toMatchObject({
+    expect(check([write, operation([2], removal, unknown), absentRead(9)])).toMatchObject({
       kind: 'linearizable',
     });
-    expect(check([write, at([2, 3], removal, gone), miss(9)])).toMatchObject({
+    expect(check([write, operation([2, 3], removal, deleted), absentRead(9)])).toMatchObject({
       kind: 'linearizable',
     });
   });
 
   it('checks the order of indexes across keys', () => {
-    const other = { ...at([5, 6], set('x'), told('x', 8), 1), key: '/b' };
+    const otherKeyWrite = { ...operation([5, 6], set('x'), ok('x', 8), 1), key: '/b' };
 
-    expect(check([at([0, 1], set('a'), told('a', 9)), other])).toMatchObject({
+    expect(check([operation([0, 1], set('a'), ok('a', 9)), otherKeyWrite])).toMatchObject({
       kind: 'violation',
       key: '/b',
       reason:
@@ -167,14 +199,17 @@ describe('checkHistory', () => {
   it('takes the initial keys into account', () => {
     const initial = new Map([['/a', { value: 'old', modifiedIndex: 3, createdIndex: 2 }]]);
     const node = { value: 'old', modifiedIndex: 3, createdIndex: 2 };
-    const read = at([0, 1], get, { kind: 'ok', node, previous: undefined });
+    const read = operation([0, 1], get, { kind: 'ok', node, previous: undefined });
 
     expect(check([read], { initial })).toMatchObject({ kind: 'linearizable' });
     expect(check([read])).toMatchObject({ kind: 'violation' });
   });
 
   it('returns an unknown verdict when it reaches stepsMax', () => {
-    const operations = [at([0, 1], set('a'), told('a', 5)), at([2, 3], get, told('a', 5))];
+    const operations = [
+      operation([0, 1], set('a'), ok('a', 5)),
+      operation([2, 3], get, ok('a', 5)),
+    ];
 
     expect(check(operations, { stepsMax: 0 })).toEqual({ kind: 'unknown', key: '/a', steps: 1 });
   });
@@ -182,12 +217,12 @@ describe('checkHistory', () => {
   it.each<[string, Operation[], string]>([
     [
       'two writes with the same index',
-      [at([0, 9], set('a'), told('a', 5)), at([0, 9], set('b'), told('b', 5), 1)],
+      [operation([0, 9], set('a'), ok('a', 5)), operation([0, 9], set('b'), ok('b', 5), 1)],
       'index 5 was seen with two values, "a" and "b"',
     ],
     [
       'a response that belongs to another request',
-      [at([0, 9], set('a'), told('b', 5))],
+      [operation([0, 9], set('a'), ok('b', 5))],
       'a write of "a" returned the value "b"',
     ],
   ])('detects %s', (_name, operations, reason) => {

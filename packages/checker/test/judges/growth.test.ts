@@ -7,9 +7,9 @@ import { compile } from '../../src/judges/compile.js';
 import type { Problem } from '../../src/judges/compile.js';
 import { judgePlainRead } from '../../src/judges/plain-reads.js';
 
-type Counted = <T>(list: readonly T[]) => readonly T[];
+type CountReads = <T>(list: readonly T[]) => readonly T[];
 
-function readsOf(work: (size: number, counted: Counted) => void, size: number): number {
+function measureReads(work: (size: number, countReads: CountReads) => void, size: number): number {
   let reads = 0;
   work(
     size,
@@ -25,12 +25,12 @@ function readsOf(work: (size: number, counted: Counted) => void, size: number): 
 }
 
 /** Returns the integers from 1 to `size`. */
-function upTo(size: number): readonly number[] {
+function range(size: number): readonly number[] {
   return Array.from({ length: size }, (_, i) => i + 1);
 }
 
-function faults(size: number): readonly Mark[] {
-  return upTo(size).map((at) => ({ at, kind: 'fault', text: 'kill n1' }));
+function createFaults(size: number): readonly Mark[] {
+  return range(size).map((time) => ({ at: time, kind: 'fault', text: 'kill n1' }));
 }
 
 function write(index: number): Operation {
@@ -45,43 +45,47 @@ function write(index: number): Operation {
   };
 }
 
-function gaps(size: number, counted: Counted): void {
-  const history = { operations: upTo(size).map(write), marks: counted(faults(size)) };
+function runWriteGaps(size: number, countReads: CountReads): void {
+  const history = { operations: range(size).map(write), marks: countReads(createFaults(size)) };
   expect(writeGaps(history, 1)).toHaveLength(1);
 }
 
-function localReads(size: number, counted: Counted): void {
-  const writes = upTo(size).map(write);
+function runNonQuorumReads(size: number, countReads: CountReads): void {
+  const writes = range(size).map(write);
   const compiled = compile(writes, {}) as Problem;
-  const problem = { ...compiled, seen: counted(compiled.seen) };
+  const problem = { ...compiled, seen: countReads(compiled.seen) };
   const action = { kind: 'get', quorum: false } as const;
   const absent = { kind: 'refused', reason: 'not-found', index: undefined } as const;
-  for (const one of writes) {
-    expect(judgePlainRead({ ...one, action }, 0, problem)).toBeUndefined();
-    expect(judgePlainRead({ ...one, action, outcome: absent }, 0, problem)).toBeUndefined();
+  for (const operation of writes) {
+    expect(judgePlainRead({ ...operation, action }, 0, problem)).toBeUndefined();
+    expect(judgePlainRead({ ...operation, action, outcome: absent }, 0, problem)).toBeUndefined();
   }
 }
 
-function leases(size: number, counted: Counted): void {
-  const holds = upTo(size).map((at) => {
-    const times = { ttl: 2_000, renewedAt: at, leftAt: at, seenAt: at };
-    return { client: 1, lock: '/l', createRevision: at, ...times };
+function runLockCheck(size: number, countReads: CountReads): void {
+  const holds = range(size).map((time) => {
+    const times = { ttl: 2_000, renewedAt: time, leftAt: time, seenAt: time };
+    return { client: 1, lock: '/l', createRevision: time, ...times };
   });
-  expect(checkLocks({ holds, marks: counted(faults(size)) }).kind).toBe('exclusive');
+  expect(checkLocks({ holds, marks: countReads(createFaults(size)) }).kind).toBe('exclusive');
 }
 
-function compactions(size: number, counted: Counted): void {
-  const skipped = upTo(size).map((index) => ({ index, key: '/a', value: 'v' }));
-  const cleared = upTo(size).map((index) => ({ after: index - 1, next: index + 1, isKept: false }));
+function runWatchCheck(size: number, countReads: CountReads): void {
+  const skipped = range(size).map((index) => ({ index, key: '/a', value: 'v' }));
+  const cleared = range(size).map((index) => ({
+    after: index - 1,
+    next: index + 1,
+    isKept: false,
+  }));
   const watcher = { name: '1', key: '/a', recursive: false, changes: [], from: 1, until: size };
-  expect(checkWatch([{ ...watcher, cleared: counted(cleared) }], skipped).kind).toBe('complete');
+  expect(checkWatch([{ ...watcher, cleared: countReads(cleared) }], skipped).kind).toBe('complete');
 }
 
 it.each([
-  ['write gaps among faults', gaps],
-  ['non-quorum reads among writes', localReads],
-  ['leases among faults', leases],
-  ['watch events among compactions', compactions],
+  ['write gaps among faults', runWriteGaps],
+  ['non-quorum reads among writes', runNonQuorumReads],
+  ['leases among faults', runLockCheck],
+  ['watch events among compactions', runWatchCheck],
 ])('checks %s in less than quadratic time', (_name, work) => {
-  expect(readsOf(work, 1_000)).toBeLessThanOrEqual(20 * readsOf(work, 100));
+  expect(measureReads(work, 1_000)).toBeLessThanOrEqual(20 * measureReads(work, 100));
 });

@@ -3,7 +3,7 @@ import { checkLocks } from '../../src/index.js';
 import type { Hold, Mark } from '../../src/index.js';
 
 /** A hold whose lease was renewed for ten seconds and then released. Times are in milliseconds. */
-function hold(more: Partial<Hold>): Hold {
+function hold(overrides: Partial<Hold>): Hold {
   return {
     client: 1,
     lock: '/locks/a',
@@ -12,38 +12,38 @@ function hold(more: Partial<Hold>): Hold {
     renewedAt: 10_000,
     leftAt: 10_001,
     seenAt: 10_001,
-    ...more,
+    ...overrides,
   };
 }
 
-const first = hold({ heldFrom: 11, lastWrite: 14, goneFrom: 20 });
-const next = hold({ client: 2, createRevision: 12, heldFrom: 20, lastWrite: 25 });
-const stopped = { renewedAt: 0, leftAt: 1 };
+const firstHolder = hold({ heldFrom: 11, lastWrite: 14, goneFrom: 20 });
+const nextHolder = hold({ client: 2, createRevision: 12, heldFrom: 20, lastWrite: 25 });
+const stoppedRenewing = { renewedAt: 0, leftAt: 1 };
 
-function judge(holds: readonly Hold[], marks: readonly Mark[] = []): string {
+function summarize(holds: readonly Hold[], marks: readonly Mark[] = []): string {
   const verdict = checkLocks({ holds, marks });
   return verdict.kind === 'violation' ? verdict.reason : `${verdict.holds} on ${verdict.locks}`;
 }
 
 describe('checkLocks', () => {
   it('accepts successive holders, and a waiter that never acquires the lock', () => {
-    const waited = hold({ client: 3, createRevision: 13, goneAt: 12_000 });
-    const other = hold({ lock: '/locks/b', heldFrom: 12, lastWrite: 30 });
+    const waiter = hold({ client: 3, createRevision: 13, goneAt: 12_000 });
+    const otherLockHolder = hold({ lock: '/locks/b', heldFrom: 12, lastWrite: 30 });
 
-    expect(judge([next, waited, first, other])).toBe('3 on 2');
-    expect(judge([])).toBe('0 on 0');
+    expect(summarize([nextHolder, waiter, firstHolder, otherLockHolder])).toBe('3 on 2');
+    expect(summarize([])).toBe('0 on 0');
   });
 
   it('accepts a client that briefly believes that it still holds the lock', () => {
-    const former = hold({ ...stopped, heldFrom: 11, lastWrite: 19, goneAt: 30_000 });
+    const formerHolder = hold({ ...stoppedRenewing, heldFrom: 11, lastWrite: 19, goneAt: 30_000 });
 
-    expect(judge([former, next])).toBe('2 on 1');
+    expect(summarize([formerHolder, nextHolder])).toBe('2 on 1');
   });
 
   it.each<[string, readonly Hold[], string]>([
     [
       'a write by a former holder',
-      [hold({ heldFrom: 11, lastWrite: 21 }), hold({ createRevision: 11 }), next],
+      [hold({ heldFrom: 11, lastWrite: 21 }), hold({ createRevision: 11 }), nextHolder],
       'client 1 wrote at revision 21, but client 2 had held the lock since revision 20',
     ],
     [
@@ -58,20 +58,22 @@ describe('checkLocks', () => {
     ],
     [
       'a lease that failed to expire',
-      [hold({ ...stopped, heldFrom: 11, seenAt: 12_100 })],
+      [hold({ ...stoppedRenewing, heldFrom: 11, seenAt: 12_100 })],
       'client 1 stopped renewing its lease, but its lock key still existed 10099 ms after the lease should have expired',
     ],
   ])('detects %s', (_name, holds, reason) => {
-    expect(judge(holds)).toBe(reason);
+    expect(summarize(holds)).toBe(reason);
   });
 
   it("restarts a lease's TTL after a fault or an election", () => {
-    const late = hold({ ...stopped, seenAt: 30_000 });
+    const overdueHold = hold({ ...stoppedRenewing, seenAt: 30_000 });
     const fault = { at: 2_000, until: 17_000, kind: 'fault', text: 'cut' } as const;
     const election = { at: 18_100, kind: 'election', text: 'n2 leads' } as const;
 
-    expect(judge([late], [fault])).toMatch(/existed 11000 ms after the lease should have expired/);
-    expect(judge([late], [fault, election])).toBe('0 on 1');
-    expect(judge([late], [{ ...election, at: 30_001 }])).toMatch(/27999 ms after/);
+    expect(summarize([overdueHold], [fault])).toMatch(
+      /existed 11000 ms after the lease should have expired/,
+    );
+    expect(summarize([overdueHold], [fault, election])).toBe('0 on 1');
+    expect(summarize([overdueHold], [{ ...election, at: 30_001 }])).toMatch(/27999 ms after/);
   });
 });

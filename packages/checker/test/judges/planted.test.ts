@@ -7,10 +7,10 @@ import { checkHistory, type Operation, type Outcome, type Version } from '../../
 import { makeHistory } from '../support/make-history.js';
 
 const firstSeed = Number(process.env['CORRAL_SEED'] ?? randomPrng().below(2 ** 31));
-const seeds = Array.from({ length: 20 }, (_, at) => firstSeed + at);
+const seeds = Array.from({ length: 20 }, (_, i) => firstSeed + i);
 const shape = { operations: 1_500, clients: 8, keys: 4, unknown: 0.02 };
 
-type Answered = Operation & {
+type SuccessfulOperation = Operation & {
   readonly returnedAt: number;
   readonly outcome: Extract<Outcome, { kind: 'ok' }>;
 };
@@ -28,8 +28,8 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
 
   it('accepts valid histories without indexes if few clients share a key', () => {
     for (const seed of seeds) {
-      const blind = { ...shape, clients: 5, unknown: 0.005, byValue: true };
-      const history = makeHistory(seededPrng(seed), blind);
+      const sparseShape = { ...shape, clients: 5, unknown: 0.005, byValue: true };
+      const history = makeHistory(seededPrng(seed), sparseShape);
       const operations = history.operations.map(withoutIndexes);
       const verdict = checkHistory({ operations, marks: [] });
       expect(verdict, `CORRAL_SEED=${seed}`).toMatchObject({ kind: 'linearizable' });
@@ -37,12 +37,12 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
   });
 
   it.each<[string, Plant]>([
-    ['a stale read', staleRead],
-    ['a lost write', lostWrite],
-    ['a write that was applied twice', doubleApply],
-    ['a dirty read', dirtyRead],
-    ['a wrong previous index', wrongPrevious],
-    ['a read from the future', timeTravel],
+    ['a stale read', plantStaleRead],
+    ['a lost write', plantLostWrite],
+    ['a write that was applied twice', plantDoubleApply],
+    ['a dirty read', plantDirtyRead],
+    ['a wrong previous index', plantWrongPrevious],
+    ['a read from the future', plantFutureRead],
   ])('detects %s', (_name, plant) => {
     for (const seed of seeds) {
       const random = seededPrng(seed);
@@ -55,51 +55,66 @@ describe(`generated histories, starting at seed ${firstSeed}`, () => {
 });
 
 /** Makes a read return a version that an acknowledged write had overwritten before the read began. */
-function staleRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const read = pick(operations, random, isRead);
-  const known = answered(operations).filter((other) => other.key === read.key);
-  const newest = known
+function plantStaleRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const read = pickOperation(operations, random, isRead);
+  const sameKey = filterSuccessful(operations).filter((other) => other.key === read.key);
+  const newestWrite = sameKey
     .filter((other) => other.returnedAt < read.invokedAt && isWrite(other))
     .at(-1)!;
-  const old = known.find((other) => other.returnedAt < newest.invokedAt && isWrite(other))!;
-  return replace(operations, read, old.outcome.node);
+  const oldWrite = sameKey.find(
+    (other) => other.returnedAt < newestWrite.invokedAt && isWrite(other),
+  )!;
+  return replaceReadResult(operations, read, oldWrite.outcome.node);
 }
 
 /** Loses an acknowledged write: the next write reports the value from before it as its previous value. */
-function lostWrite(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const next = pick(operations, random, ({ action, outcome }) => {
+function plantLostWrite(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const nextWrite = pickOperation(operations, random, ({ action, outcome }) => {
     return action.kind === 'set' && outcome.kind === 'ok' && outcome.previous !== undefined;
   });
-  const lost = answered(operations).find(({ key, outcome }) => {
-    return key === next.key && outcome.node?.modifiedIndex === next.outcome.previous?.modifiedIndex;
+  const lostWrite = filterSuccessful(operations).find(({ key, outcome }) => {
+    return (
+      key === nextWrite.key &&
+      outcome.node?.modifiedIndex === nextWrite.outcome.previous?.modifiedIndex
+    );
   });
-  const previous = lost?.outcome.previous ?? { value: 'v0', modifiedIndex: 1, createdIndex: 1 };
+  const previous = lostWrite?.outcome.previous ?? {
+    value: 'v0',
+    modifiedIndex: 1,
+    createdIndex: 1,
+  };
   return operations.map((operation) =>
-    operation === next ? { ...next, outcome: { ...next.outcome, previous } } : operation,
+    operation === nextWrite
+      ? { ...nextWrite, outcome: { ...nextWrite.outcome, previous } }
+      : operation,
   );
 }
 
 /** Simulates a retried write that is applied twice, so that its value reappears after a later write. */
-function doubleApply(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const read = pick(operations, random, isRead);
-  const first = answered(operations).find((other) => other.key === read.key && isWrite(other))!;
-  const node = { ...read.outcome.node!, value: first.outcome.node!.value };
-  return replace(operations, read, node);
+function plantDoubleApply(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const read = pickOperation(operations, random, isRead);
+  const firstWrite = filterSuccessful(operations).find(
+    (other) => other.key === read.key && isWrite(other),
+  )!;
+  const node = { ...read.outcome.node!, value: firstWrite.outcome.node!.value };
+  return replaceReadResult(operations, read, node);
 }
 
 /** Makes a read return a value that was never written. */
-function dirtyRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const read = pick(operations, random, isRead);
-  return replace(operations, read, { ...read.outcome.node!, value: 'never written' });
+function plantDirtyRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const read = pickOperation(operations, random, isRead);
+  return replaceReadResult(operations, read, { ...read.outcome.node!, value: 'never written' });
 }
 
 /** Makes a compare-and-swap succeed against an outdated index. */
-function wrongPrevious(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const swap = pick(operations, random, ({ action, outcome }) => {
+function plantWrongPrevious(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const swap = pickOperation(operations, random, ({ action, outcome }) => {
     return action.kind === 'compareAndSwap' && outcome.kind === 'ok';
   });
-  const old = answered(operations).find((other) => other.key === swap.key && isWrite(other))!;
-  const previous = { modifiedIndex: old.outcome.node!.modifiedIndex };
+  const oldWrite = filterSuccessful(operations).find(
+    (other) => other.key === swap.key && isWrite(other),
+  )!;
+  const previous = { modifiedIndex: oldWrite.outcome.node!.modifiedIndex };
   const value = swap.outcome.node!.value;
   return operations.map((operation) =>
     operation === swap
@@ -109,15 +124,15 @@ function wrongPrevious(operations: readonly Operation[], random: Prng): readonly
 }
 
 /** Makes a read return a value that was written after the read returned. */
-function timeTravel(operations: readonly Operation[], random: Prng): readonly Operation[] {
-  const read = pick(operations, random, isRead);
-  const later = answered(operations).find((other) => {
+function plantFutureRead(operations: readonly Operation[], random: Prng): readonly Operation[] {
+  const read = pickOperation(operations, random, isRead);
+  const laterWrite = filterSuccessful(operations).find((other) => {
     return other.key === read.key && other.invokedAt > read.returnedAt && isWrite(other);
   })!;
-  return replace(operations, read, later.outcome.node);
+  return replaceReadResult(operations, read, laterWrite.outcome.node);
 }
 
-function replace(
+function replaceReadResult(
   operations: readonly Operation[],
   read: Operation,
   node: Version | undefined,
@@ -127,17 +142,19 @@ function replace(
 }
 
 /** Picks a random matching operation from the middle of the history. */
-function pick(
+function pickOperation(
   operations: readonly Operation[],
   random: Prng,
-  isWanted: (operation: Operation) => boolean,
-): Answered {
-  const wanted = answered(operations).filter(isWanted);
-  return wanted[Math.floor(wanted.length * (0.4 + random.next() * 0.4))]!;
+  predicate: (operation: Operation) => boolean,
+): SuccessfulOperation {
+  const candidates = filterSuccessful(operations).filter(predicate);
+  return candidates[Math.floor(candidates.length * (0.4 + random.next() * 0.4))]!;
 }
 
-function answered(operations: readonly Operation[]): Answered[] {
-  return operations.filter((operation): operation is Answered => operation.outcome.kind === 'ok');
+function filterSuccessful(operations: readonly Operation[]): SuccessfulOperation[] {
+  return operations.filter(
+    (operation): operation is SuccessfulOperation => operation.outcome.kind === 'ok',
+  );
 }
 
 function isRead({ action, outcome }: Operation): boolean {
@@ -154,6 +171,6 @@ function withoutIndexes(operation: Operation): Operation {
     return { ...operation, outcome: { ...outcome, index: undefined } };
   if (outcome.kind !== 'ok') return operation;
   const { node } = outcome;
-  const told = node && { value: node.value, modifiedIndex: 0, createdIndex: 0 };
-  return { ...operation, outcome: { kind: 'ok', node: told, previous: undefined } };
+  const nodeWithoutIndexes = node && { value: node.value, modifiedIndex: 0, createdIndex: 0 };
+  return { ...operation, outcome: { kind: 'ok', node: nodeWithoutIndexes, previous: undefined } };
 }

@@ -7,16 +7,16 @@ const changes: readonly Change[] = [
   { index: 9, key: '/a/x', value: undefined },
 ];
 
-function watcher(seen: readonly Change[], more: Partial<Watcher> = {}): Watcher {
-  return { name: 'w1', key: '/a', recursive: true, changes: seen, ...more };
+function watcher(received: readonly Change[], overrides: Partial<Watcher> = {}): Watcher {
+  return { name: 'w1', key: '/a', recursive: true, changes: received, ...overrides };
 }
 
 describe('checkWatch', () => {
   it('accepts watchers that saw all changes in their range, in order', () => {
-    const late = watcher(changes.slice(1), { name: 'w2' });
-    const other = watcher([], { name: 'w3', key: '/b', from: 1, until: 9 });
+    const lateWatcher = watcher(changes.slice(1), { name: 'w2' });
+    const otherKeyWatcher = watcher([], { name: 'w3', key: '/b', from: 1, until: 9 });
 
-    const verdict = checkWatch([watcher(changes), late, other], changes);
+    const verdict = checkWatch([watcher(changes), lateWatcher, otherKeyWatcher], changes);
 
     expect(verdict).toEqual({ kind: 'complete', watchers: 3, changes: 3 });
   });
@@ -53,43 +53,50 @@ describe('checkWatch', () => {
   });
 
   it('allows several keys at one index only with the transactions option', () => {
-    const both = [
+    const transactionChanges = [
       { index: 5, key: '/a/x', value: '1' },
       { index: 5, key: '/a/y', value: '1' },
     ];
-    const half = watcher(both.slice(1), { name: 'w2', from: 5 });
-    const judge = (watchers: readonly Watcher[]) =>
+    const partialWatcher = watcher(transactionChanges.slice(1), { name: 'w2', from: 5 });
+    const checkWithTransactions = (watchers: readonly Watcher[]) =>
       checkWatch(watchers, [], { transactions: true });
 
-    expect(judge([watcher(both)])).toMatchObject({ kind: 'complete', changes: 2 });
-    expect(judge([watcher(both), half])).toMatchObject({
+    expect(checkWithTransactions([watcher(transactionChanges)])).toMatchObject({
+      kind: 'complete',
+      changes: 2,
+    });
+    expect(checkWithTransactions([watcher(transactionChanges), partialWatcher])).toMatchObject({
       reason: 'watcher w2 missed "1" for /a/x (index 5)',
     });
-    expect(judge([watcher([...both, both[1]!])])).toMatchObject({
+    expect(
+      checkWithTransactions([watcher([...transactionChanges, transactionChanges[1]!])]),
+    ).toMatchObject({
       reason: 'watcher w1 saw index 5 twice',
     });
-    expect(judge([watcher(both, { from: 6 })])).toMatchObject({
+    expect(checkWithTransactions([watcher(transactionChanges, { from: 6 })])).toMatchObject({
       reason: 'watcher w1 saw index 5 twice',
     });
-    expect(checkWatch([watcher(both)])).toMatchObject({ kind: 'violation' });
+    expect(checkWatch([watcher(transactionChanges)])).toMatchObject({ kind: 'violation' });
   });
 
   it('accepts a compaction error only if a read confirms it', () => {
-    const told = (isKept: boolean): Watcher =>
+    const compactedWatcher = (isKept: boolean): Watcher =>
       watcher([changes[0]!], { until: 9, cleared: [{ after: 5, next: 10, isKept }] });
 
-    expect(checkWatch([told(false)], changes)).toMatchObject({ kind: 'complete' });
-    expect(checkWatch([told(true)], changes)).toMatchObject({
+    expect(checkWatch([compactedWatcher(false)], changes)).toMatchObject({ kind: 'complete' });
+    expect(checkWatch([compactedWatcher(true)], changes)).toMatchObject({
       reason:
         'watcher w1 was told that index 6 was compacted, but a read at that index still succeeded',
     });
   });
 
   it('lets a watcher miss changes that the store had cleared', () => {
-    const last = { index: 2_000, key: '/a/x', value: '3' };
-    const behind = watcher([changes[0]!, last], { cleared: [{ after: 5, next: 2_000 }] });
+    const lastChange = { index: 2_000, key: '/a/x', value: '3' };
+    const laggingWatcher = watcher([changes[0]!, lastChange], {
+      cleared: [{ after: 5, next: 2_000 }],
+    });
 
-    const verdict = checkWatch([behind], [...changes, last]);
+    const verdict = checkWatch([laggingWatcher], [...changes, lastChange]);
 
     expect(verdict).toMatchObject({ kind: 'complete' });
   });

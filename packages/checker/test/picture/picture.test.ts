@@ -4,13 +4,13 @@ import { checkHistory, renderHistory, type History, type Operation } from '../..
 import { makeHistory } from '../support/make-history.js';
 
 const shape = { operations: 300, clients: 5, keys: 1, unknown: 0.02 };
-const good = makeHistory(seededPrng(5), shape);
+const validHistory = makeHistory(seededPrng(5), shape);
 const marks = [{ at: 0, until: 1e6, kind: 'fault', text: 'cut <n1>' }] as const;
-const bad: History = { operations: withGhost(good.operations), marks };
+const invalidHistory: History = { operations: withPhantomRead(validHistory.operations), marks };
 
 describe('renderHistory', () => {
   it('draws the impossible operation with its neighbors and the faults', () => {
-    const page = renderHistory(checkHistory(bad), bad);
+    const page = renderHistory(checkHistory(invalidHistory), invalidHistory);
 
     expect(page).toContain('Not linearizable: <code>k0</code>');
     expect(page.match(/id="first-error"/g)).toHaveLength(1);
@@ -22,18 +22,22 @@ describe('renderHistory', () => {
   });
 
   it('draws a timeline with a lane per member, unanswered requests, and marks that do not overlap', () => {
-    const [first, ...others] = good.operations.map((operation, i) => {
+    const [first, ...others] = validHistory.operations.map((operation, i) => {
       return { ...operation, node: i % 2 === 0 ? 'n1' : 'n2' };
     });
-    const open = { ...(first as Operation), returnedAt: undefined, outcome: { kind: 'unknown' } };
-    const run: History = {
-      operations: [open as Operation, ...others],
+    const unknownOperation = {
+      ...(first as Operation),
+      returnedAt: undefined,
+      outcome: { kind: 'unknown' },
+    };
+    const history: History = {
+      operations: [unknownOperation as Operation, ...others],
       marks: [
         { at: 10, until: 40, kind: 'fault', text: 'kill n1' },
         { at: 11, kind: 'election', text: 'n2 leads, term 3' },
       ],
     };
-    const page = renderHistory(checkHistory(run), run);
+    const page = renderHistory(checkHistory(history), history);
 
     expect(page).toMatch(
       />n1<\/text><path class="answered" d="M[^"]+"\/><path class="unanswered" d="M/,
@@ -44,21 +48,21 @@ describe('renderHistory', () => {
   });
 
   it('uses no scripts or network resources', () => {
-    const page = renderHistory(checkHistory(bad), bad);
+    const page = renderHistory(checkHistory(invalidHistory), invalidHistory);
 
     expect(page).not.toMatch(/<script|https?:|url\(|@import|src=/);
     expect(page).not.toMatch(/NaN|undefined|Infinity/);
   });
 
   it('explains linearizable and undecided verdicts', () => {
-    const undecided = checkHistory(good, { stepsMax: 0 });
+    const undecided = checkHistory(validHistory, { stepsMax: 0 });
 
-    expect(renderHistory(checkHistory(good), good)).toContain('All 300 operations');
-    expect(renderHistory(undecided, good)).toContain('The result is undecided');
+    expect(renderHistory(checkHistory(validHistory), validHistory)).toContain('All 300 operations');
+    expect(renderHistory(undecided, validHistory)).toContain('The result is undecided');
   });
 });
 
-function withGhost(operations: readonly Operation[]): readonly Operation[] {
+function withPhantomRead(operations: readonly Operation[]): readonly Operation[] {
   const read = operations.filter(({ action }) => action.kind === 'get')[80];
   const node = { value: 'ghost', modifiedIndex: 9_999, createdIndex: 9_999 };
   return operations.map((operation) =>

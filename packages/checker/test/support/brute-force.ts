@@ -17,76 +17,88 @@ export function isLinearizable(operations: readonly Operation[]): boolean {
     ({ outcome, action }) =>
       outcome.kind !== 'not-taken' && !(outcome.kind === 'unknown' && action.kind === 'get'),
   );
-  if (relevant.some((late) => relevant.some((known) => isOutOfOrder(known, late)))) return false;
-  return someOrder(relevant, namedIndexes(relevant), { node: undefined, last: 0, floor: 0 });
+  if (relevant.some((later) => relevant.some((earlier) => isOutOfOrder(earlier, later))))
+    return false;
+  return hasValidOrder(relevant, collectKnownIndexes(relevant), {
+    node: undefined,
+    last: 0,
+    floor: 0,
+  });
 }
 
-function someOrder(left: readonly Operation[], named: readonly number[], state: State): boolean {
-  if (left.every(({ outcome }) => outcome.kind === 'unknown')) return true;
-  const limit = Math.min(...left.map(endOf));
-  return left.some((operation) => {
-    if (operation.invokedAt > limit) return false;
-    const rest = left.filter((other) => other !== operation);
-    return statesAfter(operation, named, state).some((next) => someOrder(rest, named, next));
+function hasValidOrder(
+  remaining: readonly Operation[],
+  knownIndexes: readonly number[],
+  state: State,
+): boolean {
+  if (remaining.every(({ outcome }) => outcome.kind === 'unknown')) return true;
+  const earliestReturn = Math.min(...remaining.map(returnTime));
+  return remaining.some((operation) => {
+    if (operation.invokedAt > earliestReturn) return false;
+    const rest = remaining.filter((other) => other !== operation);
+    return statesAfter(operation, knownIndexes, state).some((next) =>
+      hasValidOrder(rest, knownIndexes, next),
+    );
   });
 }
 
 /** Whether `later` was invoked after `earlier` returned, but was evaluated at an older store index. */
-function isOutOfOrder(known: Operation, late: Operation): boolean {
-  if (endOf(known) >= late.invokedAt) return false;
-  const [before, after] = [known, late].map(({ action, outcome }) => {
+function isOutOfOrder(earlier: Operation, later: Operation): boolean {
+  if (returnTime(earlier) >= later.invokedAt) return false;
+  const [before, after] = [earlier, later].map(({ action, outcome }) => {
     if (outcome.kind === 'refused') return { shown: outcome.index ?? 0, done: outcome.index ?? 0 };
     if (outcome.kind !== 'ok') return { shown: 0, done: 0 };
     const { node, index = 0 } = outcome;
-    const shown = Math.max(node?.modifiedIndex ?? 0, index);
-    return { shown, done: action.kind === 'get' ? index : shown };
+    const observed = Math.max(node?.modifiedIndex ?? 0, index);
+    return { shown: observed, done: action.kind === 'get' ? index : observed };
   });
-  const isNew = late.outcome.kind === 'ok' && late.action.kind !== 'get';
+  const isWrite = later.outcome.kind === 'ok' && later.action.kind !== 'get';
   if (after!.done === 0) return false;
-  return isNew ? after!.done <= before!.shown : after!.done < before!.shown;
+  return isWrite ? after!.done <= before!.shown : after!.done < before!.shown;
 }
 
-function endOf({ outcome, returnedAt }: Operation): number {
+function returnTime({ outcome, returnedAt }: Operation): number {
   return outcome.kind === 'unknown' ? Infinity : returnedAt!;
 }
 
 /** Returns every state that the store can be in after giving `operation` its recorded response. */
-function statesAfter(operation: Operation, named: readonly number[], state: State): State[] {
+function statesAfter(operation: Operation, knownIndexes: readonly number[], state: State): State[] {
   const { action, outcome } = operation;
   const { node } = state;
   if (outcome.kind === 'refused')
-    return isTrue(operation, state) ? [judged(outcome.index, state)] : [];
-  const told = outcome.kind === 'ok' ? outcome : undefined;
+    return isValidRejection(operation, state) ? [raiseFloor(outcome.index, state)] : [];
+  const response = outcome.kind === 'ok' ? outcome : undefined;
   if (action.kind === 'get') {
-    if (!isSame(told!.node, node) || !canJudge(told!.index, state)) return [];
-    return [judged(told!.index, state)];
+    if (!matchesVersion(response!.node, node) || !isPlausibleIndex(response!.index, state))
+      return [];
+    return [raiseFloor(response!.index, state)];
   }
-  if (refusalOf(operation, node) !== undefined) return [];
-  if (told?.previous !== undefined && !isSame(told.previous, node)) return [];
-  const index = (told?.node?.modifiedIndex ?? 0) || (told?.index ?? 0);
-  const indexes = index === 0 ? [...named, state.last + 0.001] : [index];
+  if (findRejectionReason(operation, node) !== undefined) return [];
+  if (response?.previous !== undefined && !matchesVersion(response.previous, node)) return [];
+  const index = (response?.node?.modifiedIndex ?? 0) || (response?.index ?? 0);
+  const indexes = index === 0 ? [...knownIndexes, state.last + 0.001] : [index];
   return indexes
     .filter(
       (candidate) => !Number.isInteger(candidate) || candidate > Math.max(state.last, state.floor),
     )
     .map((modifiedIndex) => {
-      const last = Number.isInteger(modifiedIndex) ? modifiedIndex : state.last;
+      const lastIndex = Number.isInteger(modifiedIndex) ? modifiedIndex : state.last;
       if (action.kind === 'delete' || action.kind === 'compareAndDelete') {
-        return { node: undefined, last, floor: state.floor };
+        return { node: undefined, last: lastIndex, floor: state.floor };
       }
-      const keeps = action.kind === 'update' || action.kind === 'compareAndSwap';
-      const createdIndex = keeps ? node!.createdIndex : modifiedIndex;
+      const keepsCreatedIndex = action.kind === 'update' || action.kind === 'compareAndSwap';
+      const createdIndex = keepsCreatedIndex ? node!.createdIndex : modifiedIndex;
       return {
         node: { value: action.value, modifiedIndex, createdIndex },
-        last,
+        last: lastIndex,
         floor: state.floor,
       };
     })
-    .filter((next) => told?.node === undefined || isSame(told.node, next.node));
+    .filter((next) => response?.node === undefined || matchesVersion(response.node, next.node));
 }
 
 /** Returns the reason why the store would reject the operation, or undefined if it would succeed. */
-function refusalOf({ action }: Operation, node: Version | undefined): string | undefined {
+function findRejectionReason({ action }: Operation, node: Version | undefined): string | undefined {
   if (action.kind === 'get' || action.kind === 'set') {
     return action.kind === 'get' && node === undefined ? 'not-found' : undefined;
   }
@@ -100,41 +112,42 @@ function refusalOf({ action }: Operation, node: Version | undefined): string | u
   return isEqual ? undefined : 'compare-failed';
 }
 
-function isTrue(operation: Operation, state: State): boolean {
+function isValidRejection(operation: Operation, state: State): boolean {
   const { outcome } = operation;
-  if (outcome.kind !== 'refused' || !canJudge(outcome.index, state)) return false;
-  return refusalOf(operation, state.node) === outcome.reason;
+  if (outcome.kind !== 'refused' || !isPlausibleIndex(outcome.index, state)) return false;
+  return findRejectionReason(operation, state.node) === outcome.reason;
 }
 
-function canJudge(index: number | undefined, state: State): boolean {
+function isPlausibleIndex(index: number | undefined, state: State): boolean {
   return index === undefined || index >= state.last;
 }
 
-function judged(index: number | undefined, state: State): State {
+function raiseFloor(index: number | undefined, state: State): State {
   return { ...state, floor: Math.max(state.floor, index ?? 0) };
 }
 
 /** An index of 0 means that the response did not include it, and matches any index. */
-function isSame(told: Version | undefined, node: Version | undefined): boolean {
-  if (told === undefined || node === undefined) return told === node;
-  const isIndex = (one: number, other: number): boolean => one === 0 || one === other;
+function matchesVersion(reported: Version | undefined, node: Version | undefined): boolean {
+  if (reported === undefined || node === undefined) return reported === node;
+  const matchesIndex = (reportedIndex: number, actualIndex: number): boolean =>
+    reportedIndex === 0 || reportedIndex === actualIndex;
   return (
-    told.value === node.value &&
-    isIndex(told.modifiedIndex, node.modifiedIndex) &&
-    isIndex(told.createdIndex, node.createdIndex)
+    reported.value === node.value &&
+    matchesIndex(reported.modifiedIndex, node.modifiedIndex) &&
+    matchesIndex(reported.createdIndex, node.createdIndex)
   );
 }
 
-function namedIndexes(operations: readonly Operation[]): number[] {
-  const named = new Set<number>();
+function collectKnownIndexes(operations: readonly Operation[]): number[] {
+  const knownIndexes = new Set<number>();
   for (const { action, outcome } of operations) {
     if (outcome.kind !== 'ok') continue;
     for (const version of [outcome.node, outcome.previous]) {
-      if (version !== undefined) named.add(version.modifiedIndex).add(version.createdIndex);
+      if (version !== undefined) knownIndexes.add(version.modifiedIndex).add(version.createdIndex);
     }
-    if ('previous' in action) named.add(action.previous.modifiedIndex ?? 0);
-    if (action.kind !== 'get') named.add(outcome.index ?? 0);
+    if ('previous' in action) knownIndexes.add(action.previous.modifiedIndex ?? 0);
+    if (action.kind !== 'get') knownIndexes.add(outcome.index ?? 0);
   }
-  named.delete(0);
-  return [...named];
+  knownIndexes.delete(0);
+  return [...knownIndexes];
 }

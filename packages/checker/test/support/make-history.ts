@@ -5,7 +5,7 @@ import type { Prng } from '@corral/kit';
 import type { Action, History, Operation, Version } from '../../src/history/history.js';
 import { Register } from './register.js';
 
-export type Shape = {
+export type HistoryShape = {
   readonly operations: number;
   readonly clients: number;
   readonly keys: number;
@@ -32,97 +32,106 @@ type Request = {
   readonly end?: number;
 };
 
-export function makeHistory(random: Prng, shape: Shape): History {
-  return { operations: new Maker(random, shape).run(), marks: [] };
+export function makeHistory(random: Prng, shape: HistoryShape): History {
+  return { operations: new HistoryGenerator(random, shape).run(), marks: [] };
 }
 
-class Maker {
+class HistoryGenerator {
   readonly #random: Prng;
-  readonly #shape: Shape;
+  readonly #shape: HistoryShape;
   readonly #register = new Register();
   readonly #operations: Operation[] = [];
-  readonly #waiting: Request[] = [];
+  readonly #pending: Request[] = [];
   readonly #lastSeen = new Map<string, Version>();
-  #clients: number;
-  #asked = 0;
+  #clientCount: number;
+  #requestCount = 0;
 
-  constructor(random: Prng, shape: Shape) {
+  constructor(random: Prng, shape: HistoryShape) {
     this.#random = random;
     this.#shape = shape;
-    this.#clients = shape.clients;
+    this.#clientCount = shape.clients;
   }
 
   run(): Operation[] {
-    for (let client = 0; client < this.#shape.clients; client += 1) this.#ask(client, 0);
-    while (this.#waiting.length > 0) {
-      let first = 0;
-      for (let at = 1; at < this.#waiting.length; at += 1) {
-        if (this.#waiting[at]!.point < this.#waiting[first]!.point) first = at;
+    for (let client = 0; client < this.#shape.clients; client += 1) this.#sendRequest(client, 0);
+    while (this.#pending.length > 0) {
+      let earliest = 0;
+      for (let i = 1; i < this.#pending.length; i += 1) {
+        if (this.#pending[i]!.point < this.#pending[earliest]!.point) earliest = i;
       }
-      const request = this.#waiting[first]!;
-      this.#waiting[first] = this.#waiting.at(-1)!;
-      this.#waiting.pop();
-      this.#answer(request);
+      const request = this.#pending[earliest]!;
+      this.#pending[earliest] = this.#pending.at(-1)!;
+      this.#pending.pop();
+      this.#applyRequest(request);
     }
     return this.#operations.sort((a, b) => a.invokedAt - b.invokedAt);
   }
 
-  #ask(client: number, now: number): void {
-    if (this.#asked >= this.#shape.operations) return;
-    this.#asked += 1;
+  #sendRequest(client: number, now: number): void {
+    if (this.#requestCount >= this.#shape.operations) return;
+    this.#requestCount += 1;
     const key = `k${this.#random.below(this.#shape.keys)}`;
-    const call = now + this.#duration(1);
-    const point = call + this.#duration(2);
-    const lost = this.#random.next() < this.#shape.unknown;
-    const request = { client, key, action: this.#action(key), call };
-    if (!lost) {
-      this.#waiting.push({ ...request, point, end: point + this.#duration(2) });
+    const invokedAt = now + this.#randomDuration(1);
+    const appliedAt = invokedAt + this.#randomDuration(2);
+    const isLost = this.#random.next() < this.#shape.unknown;
+    const request = { client, key, action: this.#randomAction(key), call: invokedAt };
+    if (!isLost) {
+      this.#pending.push({
+        ...request,
+        point: appliedAt,
+        end: appliedAt + this.#randomDuration(2),
+      });
       return;
     }
     const fate = this.#random.below(3);
-    if (fate === 0) this.#forget(request);
-    else this.#waiting.push({ ...request, point: fate === 1 ? point : point + this.#duration(40) });
-    this.#clients += 1;
-    this.#ask(this.#clients - 1, call + 5);
+    if (fate === 0) this.#recordUnknown(request);
+    else
+      this.#pending.push({
+        ...request,
+        point: fate === 1 ? appliedAt : appliedAt + this.#randomDuration(40),
+      });
+    this.#clientCount += 1;
+    this.#sendRequest(this.#clientCount - 1, invokedAt + 5);
   }
 
-  #answer(request: Request): void {
-    const { client, key, action, call, end } = request;
+  #applyRequest(request: Request): void {
+    const { client, key, action, call: invokedAt, end: returnedAt } = request;
     const outcome = this.#register.apply(key, action);
-    if (end === undefined) {
-      this.#forget(request);
+    if (returnedAt === undefined) {
+      this.#recordUnknown(request);
       return;
     }
     if (outcome.kind === 'ok' && outcome.node !== undefined) this.#lastSeen.set(key, outcome.node);
-    this.#operations.push({ client, key, action, invokedAt: call, returnedAt: end, outcome });
-    this.#ask(client, end);
+    this.#operations.push({ client, key, action, invokedAt, returnedAt, outcome });
+    this.#sendRequest(client, returnedAt);
   }
 
-  #forget({ client, key, action, call }: Omit<Request, 'point'>): void {
+  #recordUnknown({ client, key, action, call: invokedAt }: Omit<Request, 'point'>): void {
     const outcome = { kind: 'unknown' } as const;
-    this.#operations.push({ client, key, action, invokedAt: call, returnedAt: undefined, outcome });
+    this.#operations.push({ client, key, action, invokedAt, returnedAt: undefined, outcome });
   }
 
-  #duration(about: number): number {
-    const length = this.#random.next() * 2 * about;
-    return this.#shape.whole === true ? Math.floor(length) : length;
+  #randomDuration(mean: number): number {
+    const duration = this.#random.next() * 2 * mean;
+    return this.#shape.whole === true ? Math.floor(duration) : duration;
   }
 
-  #action(key: string): Action {
+  #randomAction(key: string): Action {
     if (this.#random.next() < (this.#shape.reads ?? 0.5)) return { kind: 'get', quorum: true };
-    const { values } = this.#shape;
-    const value = values === undefined ? `v${this.#asked}` : `v${this.#random.below(values)}`;
-    const seen = this.#lastSeen.get(key);
+    const { values: valueCount } = this.#shape;
+    const value =
+      valueCount === undefined ? `v${this.#requestCount}` : `v${this.#random.below(valueCount)}`;
+    const lastSeen = this.#lastSeen.get(key);
     const previous =
-      this.#random.below(2) === 0 || seen === undefined || this.#shape.byValue === true
-        ? { value: seen?.value ?? 'v0' }
-        : { modifiedIndex: seen.modifiedIndex };
-    const dice = this.#random.below(10);
-    if (dice < 5) return { kind: 'set', value };
-    if (dice === 5) return { kind: 'create', value };
-    if (dice === 6) return { kind: 'update', value };
-    if (dice === 7) return { kind: 'delete' };
-    if (dice === 8) return { kind: 'compareAndDelete', previous };
+      this.#random.below(2) === 0 || lastSeen === undefined || this.#shape.byValue === true
+        ? { value: lastSeen?.value ?? 'v0' }
+        : { modifiedIndex: lastSeen.modifiedIndex };
+    const roll = this.#random.below(10);
+    if (roll < 5) return { kind: 'set', value };
+    if (roll === 5) return { kind: 'create', value };
+    if (roll === 6) return { kind: 'update', value };
+    if (roll === 7) return { kind: 'delete' };
+    if (roll === 8) return { kind: 'compareAndDelete', previous };
     return { kind: 'compareAndSwap', value, previous };
   }
 }

@@ -8,20 +8,20 @@ export class Register {
 
   apply(key: string, action: Action): Outcome {
     const previous = this.#nodes.get(key);
-    const refused = (reason: 'not-found' | 'exists' | 'compare-failed'): Outcome => {
+    const reject = (reason: 'not-found' | 'exists' | 'compare-failed'): Outcome => {
       return { kind: 'refused', reason, index: this.index };
     };
     if (action.kind === 'get') {
-      if (previous === undefined) return refused('not-found');
+      if (previous === undefined) return reject('not-found');
       return { kind: 'ok', node: previous, previous: undefined, index: this.index };
     }
-    if (action.kind === 'create' && previous !== undefined) return refused('exists');
+    if (action.kind === 'create' && previous !== undefined) return reject('exists');
     if (action.kind !== 'set' && action.kind !== 'create') {
-      if (previous === undefined) return refused('not-found');
+      if (previous === undefined) return reject('not-found');
       if ('previous' in action) {
         const { value = previous.value, modifiedIndex = previous.modifiedIndex } = action.previous;
         if (value !== previous.value || modifiedIndex !== previous.modifiedIndex) {
-          return refused('compare-failed');
+          return reject('compare-failed');
         }
       }
     }
@@ -30,8 +30,9 @@ export class Register {
       this.#nodes.delete(key);
       return { kind: 'ok', node: undefined, previous, index: this.index };
     }
-    const keeps = action.kind === 'update' || action.kind === 'compareAndSwap';
-    const createdIndex = keeps && previous !== undefined ? previous.createdIndex : this.index;
+    const keepsCreatedIndex = action.kind === 'update' || action.kind === 'compareAndSwap';
+    const createdIndex =
+      keepsCreatedIndex && previous !== undefined ? previous.createdIndex : this.index;
     const node = { value: action.value, modifiedIndex: this.index, createdIndex };
     this.#nodes.set(key, node);
     return { kind: 'ok', node, previous, index: this.index };

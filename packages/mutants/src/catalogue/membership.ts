@@ -7,7 +7,7 @@ export const membership: readonly Mutant[] = [
     rule: 'R14',
     does: 'proposes a membership change while another is pending',
     file: 'raft/src/leader.ts',
-    from: "if (core.pendingChange !== undefined) return refuse(core, 'change-pending');",
+    from: "if (core.pendingChange !== undefined) return reject(core, 'change-pending');",
     to: '',
     violates: /one membership change|agree on the voters/,
   },
@@ -17,7 +17,7 @@ export const membership: readonly Mutant[] = [
     does: 'proposes a membership change before committing an entry in its term',
     seenIn: 'Raft as first published',
     file: 'raft/src/leader.ts',
-    from: "if (core.log.term(core.commit) !== core.term) return refuse(core, 'no-entry-in-term');",
+    from: "if (core.log.term(core.commit) !== core.term) return reject(core, 'no-entry-in-term');",
     to: '',
     judge: 'tests',
     tests: 'raft/test/dissertation.test.ts',
@@ -28,12 +28,8 @@ export const membership: readonly Mutant[] = [
     rule: 'R15',
     does: 'reverts to an older set of voters on restart',
     file: 'raft/src/node.ts',
-    from: 'const { term, vote, commit } = this.#core;\n    this.#hard = { term, vote, commit };',
-    to:
-      'const { term, vote, commit } = this.#core;\n' +
-      '    this.#hard = { term, vote, commit };\n' +
-      '    const old = Math.min(commit, Math.max(5, commit - 6));\n' +
-      '    if (this.#core.voters.size > 1) return { term, vote, commit: old };',
+    from: 'const { term, vote, commit } = this.#core;\n    this.#hardState = { term, vote, commit };',
+    to: 'const { term, vote, commit } = this.#core;\n    this.#hardState = { term, vote, commit };\n    const old = Math.min(commit, Math.max(5, commit - 6));\n    if (this.#core.voters.size > 1) return { term, vote, commit: old };',
     judge: 'core',
     violates: /one membership change|safety|completeness/,
   },
@@ -54,7 +50,7 @@ export const membership: readonly Mutant[] = [
     rule: 'R17',
     does: 'accepts proposals after the entry that removes it',
     file: 'raft/src/leader.ts',
-    from: 'return removalPending(core) === core.id;',
+    from: 'return getPendingRemoval(core) === core.id;',
     to: 'return false;',
     judge: 'core',
     aim: 'leaving leaders',

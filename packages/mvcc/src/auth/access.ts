@@ -15,77 +15,83 @@ import type { Asker, AuthError, Right } from './records.js';
 
 export class Access {
   readonly #auth: AuthStore;
-  readonly #leaseOf: (id: bigint) => Lease | undefined;
+  readonly #getLease: (id: bigint) => Lease | undefined;
 
-  constructor(auth: AuthStore, leaseOf: (id: bigint) => Lease | undefined) {
+  constructor(auth: AuthStore, getLease: (id: bigint) => Lease | undefined) {
     this.#auth = auth;
-    this.#leaseOf = leaseOf;
+    this.#getLease = getLease;
   }
 
   refusalOfRange(
-    asker: Asker,
+    requester: Asker,
     request: Pick<RangeRequest, 'key' | 'rangeEnd'>,
   ): AuthError | undefined {
-    return this.#refusalOf(asker, 'read', request.key, request.rangeEnd);
+    return this.#checkKeys(requester, 'read', request.key, request.rangeEnd);
   }
 
-  refusalOfPut(asker: Asker, { key, lease, prevKv }: PutRequest): AuthError | undefined {
+  refusalOfPut(requester: Asker, { key, lease, prevKv }: PutRequest): AuthError | undefined {
     return (
-      this.#refusalOf(asker, 'write', key) ??
+      this.#checkKeys(requester, 'write', key) ??
       // Attaching a key to a lease affects who may revoke it, since revoking requires write access
       // to all of the lease's keys.
-      this.refusalOfLease(asker, 'write', lease) ??
-      (prevKv ? this.#refusalOf(asker, 'read', key) : undefined)
+      this.refusalOfLease(requester, 'write', lease) ??
+      (prevKv ? this.#checkKeys(requester, 'read', key) : undefined)
     );
   }
 
-  refusalOfDelete(asker: Asker, request: DeleteRangeRequest): AuthError | undefined {
+  refusalOfDelete(requester: Asker, request: DeleteRangeRequest): AuthError | undefined {
     const { key, rangeEnd, prevKv } = request;
     return (
-      this.#refusalOf(asker, 'write', key, rangeEnd) ??
-      (prevKv ? this.#refusalOf(asker, 'read', key, rangeEnd) : undefined)
+      this.#checkKeys(requester, 'write', key, rangeEnd) ??
+      (prevKv ? this.#checkKeys(requester, 'read', key, rangeEnd) : undefined)
     );
   }
 
   /** Checks both branches, regardless of which one will run. */
-  refusalOfTxn(asker: Asker, { compare, success, failure }: TxnRequest): AuthError | undefined {
+  refusalOfTxn(requester: Asker, { compare, success, failure }: TxnRequest): AuthError | undefined {
     // Skip the traversal when auth is disabled.
     if (!this.#auth.enabled) return undefined;
     return (
-      firstOf(compare, (one) => this.refusalOfRange(asker, one)) ??
-      firstOf(success, (one) => this.#refusalOfOperation(asker, one)) ??
-      firstOf(failure, (one) => this.#refusalOfOperation(asker, one))
+      findFirstError(compare, (comparison) => this.refusalOfRange(requester, comparison)) ??
+      findFirstError(success, (operation) => this.#checkOperation(requester, operation)) ??
+      findFirstError(failure, (operation) => this.#checkOperation(requester, operation))
     );
   }
 
   /** Checks the permission for every key attached to a lease. */
-  refusalOfLease(asker: Asker, right: Right, id: bigint): AuthError | undefined {
-    if (this.#auth.refusalOfRoot(asker) === undefined) return undefined;
-    const keys = this.#leaseOf(id)?.keys ?? [];
-    return firstOf(keys, (key) => this.#refusalOf(asker, right, key));
+  refusalOfLease(requester: Asker, accessType: Right, id: bigint): AuthError | undefined {
+    if (this.#auth.refusalOfRoot(requester) === undefined) return undefined;
+    const keys = this.#getLease(id)?.keys ?? [];
+    return findFirstError(keys, (key) => this.#checkKeys(requester, accessType, key));
   }
 
-  #refusalOfOperation(asker: Asker, operation: RequestOp): AuthError | undefined {
+  #checkOperation(requester: Asker, operation: RequestOp): AuthError | undefined {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
-    if (requestRange !== undefined) return this.refusalOfRange(asker, requestRange);
-    if (requestPut !== undefined) return this.refusalOfPut(asker, requestPut);
-    if (requestDeleteRange !== undefined) return this.refusalOfDelete(asker, requestDeleteRange);
-    return requestTxn === undefined ? undefined : this.refusalOfTxn(asker, requestTxn);
+    if (requestRange !== undefined) return this.refusalOfRange(requester, requestRange);
+    if (requestPut !== undefined) return this.refusalOfPut(requester, requestPut);
+    if (requestDeleteRange !== undefined)
+      return this.refusalOfDelete(requester, requestDeleteRange);
+    return requestTxn === undefined ? undefined : this.refusalOfTxn(requester, requestTxn);
   }
 
-  #refusalOf(asker: Asker, right: Right, key: Bytes, rangeEnd = ''): AuthError | undefined {
+  #checkKeys(
+    requester: Asker,
+    accessType: Right,
+    key: Bytes,
+    rangeEnd = '',
+  ): AuthError | undefined {
     return this.#auth.enabled
-      ? this.#auth.refusalOfKeys(asker, right, keyRange(key, rangeEnd))
+      ? this.#auth.refusalOfKeys(requester, accessType, keyRange(key, rangeEnd))
       : undefined;
   }
 }
 
-function firstOf<One>(
-  all: Iterable<One>,
-  refusalOf: (one: One) => AuthError | undefined,
+function findFirstError<Item>(
+  items: Iterable<Item>,
+  check: (item: Item) => AuthError | undefined,
 ): AuthError | undefined {
-  for (const one of all) {
-    const error = refusalOf(one);
+  for (const item of items) {
+    const error = check(item);
     if (error !== undefined) return error;
   }
   return undefined;

@@ -24,7 +24,7 @@ export class AuthStore {
   #users = new Map<string, User>();
   #roles = new Map<string, Role>();
   /** Cache of each user's permitted ranges. Filled on demand and cleared on every change. */
-  #rights = new Map<string, Rights>();
+  #permittedRanges = new Map<string, Rights>();
 
   /** If false, every request is allowed. */
   get enabled(): boolean {
@@ -69,26 +69,26 @@ export class AuthStore {
   disable(): AuthError | undefined {
     if (!this.#enabled) return undefined;
     this.#enabled = false;
-    return this.#changed();
+    return this.#commitChange();
   }
 
   addUser({ name, password, noPassword }: Omit<User, 'roles'>): AuthError | undefined {
     if (name === '') return 'emptyUserName';
     if (this.#users.has(name)) return 'userExists';
-    return this.#put({ name, password: noPassword ? '' : password, roles: [], noPassword });
+    return this.#putUser({ name, password: noPassword ? '' : password, roles: [], noPassword });
   }
 
   deleteUser(name: string): AuthError | undefined {
     if (this.#enabled && name === rootName) return 'invalidAuthManagement';
     if (!this.#users.delete(name)) return 'userNotFound';
-    return this.#changed();
+    return this.#commitChange();
   }
 
   /** For a user without a password, only the revision changes. */
   changePassword(name: string, password: string): AuthError | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return 'userNotFound';
-    return this.#put({ ...user, password: user.noPassword ? '' : password });
+    return this.#putUser({ ...user, password: user.noPassword ? '' : password });
   }
 
   /** The root role can be granted before it is created. */
@@ -97,32 +97,32 @@ export class AuthStore {
     if (user === undefined) return 'userNotFound';
     if (roleName !== rootName && !this.#roles.has(roleName)) return 'roleNotFound';
     if (user.roles.includes(roleName)) return undefined;
-    return this.#put({ ...user, roles: [...user.roles, roleName].sort() });
+    return this.#putUser({ ...user, roles: [...user.roles, roleName].sort() });
   }
 
   revokeRole(userName: string, roleName: string): AuthError | undefined {
-    const endsRoot = userName === rootName && roleName === rootName;
-    if (this.#enabled && endsRoot) return 'invalidAuthManagement';
+    const revokesRoot = userName === rootName && roleName === rootName;
+    if (this.#enabled && revokesRoot) return 'invalidAuthManagement';
     const user = this.#users.get(userName);
     if (user === undefined) return 'userNotFound';
     if (!user.roles.includes(roleName)) return 'roleNotGranted';
-    return this.#put(without(user, roleName));
+    return this.#putUser(withoutRole(user, roleName));
   }
 
   addRole(name: string): AuthError | undefined {
     if (name === '') return 'emptyRoleName';
     if (this.#roles.has(name)) return 'roleExists';
     this.#roles.set(name, { name, permissions: [] });
-    return this.#changed();
+    return this.#commitChange();
   }
 
   deleteRole(name: string): AuthError | undefined {
     if (this.#enabled && name === rootName) return 'invalidAuthManagement';
     if (!this.#roles.delete(name)) return 'roleNotFound';
     for (const user of this.#users.values()) {
-      if (user.roles.includes(name)) this.#users.set(user.name, without(user, name));
+      if (user.roles.includes(name)) this.#users.set(user.name, withoutRole(user, name));
     }
-    return this.#changed();
+    return this.#commitChange();
   }
 
   /** Replaces any existing permission for the same key range. */
@@ -132,19 +132,23 @@ export class AuthStore {
     if (key === '' || isEmptyRange(keyRange(key, rangeEnd))) return 'invalidAuthManagement';
     const role = this.#roles.get(roleName);
     if (role === undefined) return 'roleNotFound';
-    const others = role.permissions.filter((one) => !isFor(one, key, rangeEnd));
-    const permissions = [...others, { permType, key, rangeEnd }].sort(byKeys);
+    const otherPermissions = role.permissions.filter(
+      (existing) => !hasKeyRange(existing, key, rangeEnd),
+    );
+    const permissions = [...otherPermissions, { permType, key, rangeEnd }].sort(compareByKey);
     this.#roles.set(roleName, { name: roleName, permissions });
-    return this.#changed();
+    return this.#commitChange();
   }
 
   revokePermission(roleName: string, key: Bytes, rangeEnd: Bytes): AuthError | undefined {
     const role = this.#roles.get(roleName);
     if (role === undefined) return 'roleNotFound';
-    const permissions = role.permissions.filter((one) => !isFor(one, key, rangeEnd));
+    const permissions = role.permissions.filter(
+      (existing) => !hasKeyRange(existing, key, rangeEnd),
+    );
     if (permissions.length === role.permissions.length) return 'permissionNotGranted';
     this.#roles.set(roleName, { name: roleName, permissions });
-    return this.#changed();
+    return this.#commitChange();
   }
 
   /** Returns an error unless the requester may administer the cluster. */
@@ -157,13 +161,17 @@ export class AuthStore {
   }
 
   /** Returns an error unless the requester may read or write every key in `range`. */
-  refusalOfKeys({ name, revision }: Asker, right: Right, range: KeyRange): AuthError | undefined {
+  refusalOfKeys(
+    { name, revision }: Asker,
+    accessType: Right,
+    range: KeyRange,
+  ): AuthError | undefined {
     if (!this.#enabled) return undefined;
     if (revision === 0) return 'emptyUserName';
     if (revision < this.#revision) return 'oldAuthRevision';
     const user = this.#users.get(name);
     if (user === undefined) return 'permissionDenied';
-    return isRoot(user) || permits(this.#rightsOf(user), right, range)
+    return isRoot(user) || permits(this.#getPermittedRanges(user), accessType, range)
       ? undefined
       : 'permissionDenied';
   }
@@ -180,28 +188,28 @@ export class AuthStore {
     this.#revision = data.revision;
     this.#users = new Map(data.users.map((user) => [user.name, user]));
     this.#roles = new Map(data.roles.map((role) => [role.name, role]));
-    this.#rights.clear();
+    this.#permittedRanges.clear();
   }
 
-  #rightsOf(user: User): Rights {
-    let rights = this.#rights.get(user.name);
-    if (rights === undefined) {
+  #getPermittedRanges(user: User): Rights {
+    let ranges = this.#permittedRanges.get(user.name);
+    if (ranges === undefined) {
       const roles = user.roles.flatMap((name) => this.#roles.get(name) ?? []);
-      rights = rightsOf(roles.flatMap(({ permissions }) => permissions));
-      this.#rights.set(user.name, rights);
+      ranges = rightsOf(roles.flatMap(({ permissions }) => permissions));
+      this.#permittedRanges.set(user.name, ranges);
     }
-    return rights;
+    return ranges;
   }
 
-  #put(user: User): AuthError | undefined {
+  #putUser(user: User): AuthError | undefined {
     this.#users.set(user.name, user);
-    return this.#changed();
+    return this.#commitChange();
   }
 
   /** Completes a successful change. Returns undefined, so that callers can return its result. */
-  #changed(): AuthError | undefined {
+  #commitChange(): AuthError | undefined {
     this.#revision += 1;
-    this.#rights.clear();
+    this.#permittedRanges.clear();
     return undefined;
   }
 }
@@ -210,14 +218,14 @@ function isRoot({ roles }: User): boolean {
   return roles.includes(rootName);
 }
 
-function without(user: User, role: string): User {
-  return { ...user, roles: user.roles.filter((one) => one !== role) };
+function withoutRole(user: User, role: string): User {
+  return { ...user, roles: user.roles.filter((name) => name !== role) };
 }
 
-function isFor(permission: Permission, key: Bytes, rangeEnd: Bytes): boolean {
+function hasKeyRange(permission: Permission, key: Bytes, rangeEnd: Bytes): boolean {
   return permission.key === key && permission.rangeEnd === rangeEnd;
 }
 
-function byKeys(one: Permission, other: Permission): number {
-  return one.key < other.key ? -1 : one.key > other.key ? 1 : 0;
+function compareByKey(a: Permission, b: Permission): number {
+  return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;
 }

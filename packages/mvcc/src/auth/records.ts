@@ -61,23 +61,25 @@ export type AuthError =
   | 'userNotFound';
 
 export type Right = 'read' | 'write';
-export type Rights = { readonly [right in Right]: readonly KeyRange[] };
+export type Rights = { readonly [accessType in Right]: readonly KeyRange[] };
 
-const both = 2;
-const numbers: { readonly [right in Right]: number } = { read: 0, write: 1 };
+const readWritePermType = 2;
+const permTypes: { readonly [accessType in Right]: number } = { read: 0, write: 1 };
 
 /** Merges permissions into sorted ranges. Adjacent ranges are joined, so a request may span both. */
 export function rightsOf(permissions: readonly Permission[]): Rights {
-  const rangesOf = (right: Right): readonly KeyRange[] => {
-    const some = permissions.filter(({ permType }) => [numbers[right], both].includes(permType));
+  const mergeRanges = (accessType: Right): readonly KeyRange[] => {
+    const matching = permissions.filter(({ permType }) =>
+      [permTypes[accessType], readWritePermType].includes(permType),
+    );
     return unionOf(
-      some.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
+      matching.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
       [],
     );
   };
-  return { read: rangesOf('read'), write: rangesOf('write') };
+  return { read: mergeRanges('read'), write: mergeRanges('write') };
 }
 
-export function permits(rights: Rights, right: Right, range: KeyRange): boolean {
-  return isCovered(rights[right], range);
+export function permits(permitted: Rights, accessType: Right, range: KeyRange): boolean {
+  return isCovered(permitted[accessType], range);
 }

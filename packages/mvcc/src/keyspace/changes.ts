@@ -16,21 +16,21 @@ import type { Version } from './version.js';
 export type ChangeInParts = { readonly revision: number; readonly stepsMax: number };
 
 export function refusalOfPut(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
-  return refusalOfLease(keyspace, request) ?? refusalOfKey(keyspace, request);
+  return validateLease(keyspace, request) ?? validateKeyExists(keyspace, request);
 }
 
 /** In a transaction, etcd checks the key before the lease. */
 export function refusalOfPutInTxn(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
-  return refusalOfKey(keyspace, request) ?? refusalOfLease(keyspace, request);
+  return validateKeyExists(keyspace, request) ?? validateLease(keyspace, request);
 }
 
 export function putKey(keyspace: Keyspace, request: PutRequest, revision: number): PutResponse {
   const { key, prevKv, ignoreValue, ignoreLease } = request;
-  const before = keyspace.index.get(key)?.living;
-  const value = ignoreValue ? (before?.value ?? '') : request.value;
-  const lease = ignoreLease ? (before?.lease ?? 0n) : request.lease;
+  const previous = keyspace.index.get(key)?.living;
+  const value = ignoreValue ? (previous?.value ?? '') : request.value;
+  const lease = ignoreLease ? (previous?.lease ?? 0n) : request.lease;
   keyspace.put(key, value, lease, revision);
-  return { header: { revision }, prevKv: prevKv ? before : undefined };
+  return { header: { revision }, prevKv: prevKv ? previous : undefined };
 }
 
 /** Deletes a range of keys, yielding every `stepsMax` steps. */
@@ -44,9 +44,9 @@ export function* deleteKeys(
   let range: KeyRange | undefined = keyRange(request.key, request.rangeEnd);
   let deleted = 0;
   while (range !== undefined) {
-    const part = keyspace.deleteRange(range, options);
-    deleted += part.deleted;
-    range = part.next === undefined ? undefined : { ...range, from: part.next };
+    const batch = keyspace.deleteRange(range, options);
+    deleted += batch.deleted;
+    range = batch.next === undefined ? undefined : { ...range, from: batch.next };
     if (range !== undefined) yield;
   }
   return { header: { revision: keyspace.revision }, deleted, prevKvs };
@@ -61,8 +61,8 @@ export function* endLease(
   const keys = keyspace.leases.get(id)?.keys ?? new Set();
   if (keys.size <= stepsMax) {
     for (const key of [...keys].sort()) {
-      const living = keyspace.index.get(key)?.living;
-      if (living !== undefined) keyspace.delete(living, revision);
+      const current = keyspace.index.get(key)?.living;
+      if (current !== undefined) keyspace.delete(current, revision);
     }
   } else {
     // With this many keys, scanning the whole index in order is faster than sorting them.
@@ -76,13 +76,13 @@ export function* endLease(
   keyspace.leases.remove(id);
 }
 
-function refusalOfLease(keyspace: Keyspace, { lease }: PutRequest): MvccError | undefined {
+function validateLease(keyspace: Keyspace, { lease }: PutRequest): MvccError | undefined {
   const isMissing = lease !== 0n && keyspace.leases.get(lease) === undefined;
   return isMissing ? 'leaseNotFound' : undefined;
 }
 
 /** `ignoreValue` and `ignoreLease` keep a field of the existing key, so the key must exist. */
-function refusalOfKey(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
+function validateKeyExists(keyspace: Keyspace, request: PutRequest): MvccError | undefined {
   if (!request.ignoreValue && !request.ignoreLease) return undefined;
   return keyspace.index.get(request.key)?.living === undefined ? 'keyNotFound' : undefined;
 }

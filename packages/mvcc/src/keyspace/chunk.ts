@@ -15,112 +15,118 @@ export class Chunk {
    * since. The array is empty if that applies to every key.
    */
   #versions: (Version | undefined)[];
-  #sweep: Sweep | undefined;
+  #rangeTombstone: Sweep | undefined;
   /** Number of keys whose latest version is still represented by `#rangeTombstone`. */
-  #swept = 0;
-  #living = 0;
+  #bulkDeletedCount = 0;
+  #liveCount = 0;
   #bytes = 0;
   #keyBytes = 0;
-  #leased = 0;
+  #leasedCount = 0;
 
-  constructor(owner: object, keys: Bytes[], versions: (Version | undefined)[], sweep?: Sweep) {
+  constructor(
+    owner: object,
+    keys: Bytes[],
+    versions: (Version | undefined)[],
+    rangeTombstone?: Sweep,
+  ) {
     this.owner = owner;
     this.keys = keys;
     this.#versions = versions;
-    this.#sweep = sweep;
-    for (const version of versions) this.#count(version, 1);
-    this.#forgetSweep();
+    this.#rangeTombstone = rangeTombstone;
+    for (const version of versions) this.#updateTotals(version, 1);
+    this.#releaseRangeTombstone();
   }
 
   copyFor(owner: object): Chunk {
     const copy = new Chunk(owner, [...this.keys], []);
     copy.#versions = [...this.#versions];
-    copy.#sweep = this.#sweep;
-    copy.#swept = this.#swept;
-    copy.#living = this.#living;
+    copy.#rangeTombstone = this.#rangeTombstone;
+    copy.#bulkDeletedCount = this.#bulkDeletedCount;
+    copy.#liveCount = this.#liveCount;
     copy.#bytes = this.#bytes;
     copy.#keyBytes = this.#keyBytes;
-    copy.#leased = this.#leased;
+    copy.#leasedCount = this.#leasedCount;
     return copy;
   }
 
   /** Returns the latest version of the key in `slot`, which may be a tombstone. */
-  versionAt(place: number): Version | undefined {
-    return this.#versions[place] ?? this.#sweep?.versionOf(this.keys[place] ?? '');
+  versionAt(slot: number): Version | undefined {
+    return this.#versions[slot] ?? this.#rangeTombstone?.versionOf(this.keys[slot] ?? '');
   }
 
   /** Returns the latest version of the key in `slot`, or undefined if the key is deleted. */
-  livingAt(place: number): Version | undefined {
-    return this.#versions[place]?.living;
+  livingAt(slot: number): Version | undefined {
+    return this.#versions[slot]?.living;
   }
 
   /** Returns, by slot, versions whose history covers `revision`. Keys that were deleted by then may be missing. */
   versionsAt(revision: number): readonly (Version | undefined)[] {
-    if (this.#sweep === undefined || revision >= this.#sweep.modRevision) return this.#versions;
-    if (this.#versions.length === 0) return this.#sweep.before;
-    return this.keys.map((_, place) => this.versionAt(place));
+    if (this.#rangeTombstone === undefined || revision >= this.#rangeTombstone.modRevision)
+      return this.#versions;
+    if (this.#versions.length === 0) return this.#rangeTombstone.before;
+    return this.keys.map((_, slot) => this.versionAt(slot));
   }
 
   /** True if some keys are still represented by a range tombstone. */
   get isSwept(): boolean {
-    return this.#swept > 0;
+    return this.#bulkDeletedCount > 0;
   }
 
   /** Number of keys that are not deleted. */
   get living(): number {
-    return this.#living;
+    return this.#liveCount;
   }
 
   /** Number of live keys that are attached to a lease. */
   get leased(): number {
-    return this.#leased;
+    return this.#leasedCount;
   }
 
   /** Counts the live keys in the slots from `start` up to `end`. */
   countIn(start: number, end: number): number {
-    if (this.#living === 0) return 0;
-    if (this.#living === this.keys.length) return end - start;
-    if (end - start === this.keys.length) return this.#living;
+    if (this.#liveCount === 0) return 0;
+    if (this.#liveCount === this.keys.length) return end - start;
+    if (end - start === this.keys.length) return this.#liveCount;
     let count = 0;
-    for (let place = start; place < end; place += 1) {
-      if (this.livingAt(place) !== undefined) count += 1;
+    for (let slot = start; slot < end; slot += 1) {
+      if (this.livingAt(slot) !== undefined) count += 1;
     }
     return count;
   }
 
-  replace(place: number, version: Version): void {
-    this.#count(this.#versions[place], -1);
-    this.#count(version, 1);
-    this.#byPlace()[place] = version;
-    this.#forgetSweep();
+  replace(slot: number, version: Version): void {
+    this.#updateTotals(this.#versions[slot], -1);
+    this.#updateTotals(version, 1);
+    this.#mutableVersions()[slot] = version;
+    this.#releaseRangeTombstone();
   }
 
-  insert(place: number, version: Version): void {
-    const versions = this.#byPlace();
-    if (place === this.keys.length) {
+  insert(slot: number, version: Version): void {
+    const versions = this.#mutableVersions();
+    if (slot === this.keys.length) {
       this.keys.push(version.key);
       versions.push(version);
     } else {
-      this.keys.splice(place, 0, version.key);
-      versions.splice(place, 0, version);
+      this.keys.splice(slot, 0, version.key);
+      versions.splice(slot, 0, version);
     }
-    this.#count(version, 1);
+    this.#updateTotals(version, 1);
   }
 
   /** Removes a deleted key from the chunk. */
-  remove(place: number): void {
-    const [removed] = this.#byPlace().splice(place, 1);
-    this.#count(removed, -1);
-    this.keys.splice(place, 1);
-    this.#forgetSweep();
+  remove(slot: number): void {
+    const [removed] = this.#mutableVersions().splice(slot, 1);
+    this.#updateTotals(removed, -1);
+    this.keys.splice(slot, 1);
+    this.#releaseRangeTombstone();
   }
 
   /** Moves the keys from `slot` onward into a new chunk. */
-  splitAt(place: number): Chunk {
-    const moved = this.#byPlace().splice(place);
-    for (const version of moved) this.#count(version, -1);
-    const chunk = new Chunk(this.owner, this.keys.splice(place), moved, this.#sweep);
-    this.#forgetSweep();
+  splitAt(slot: number): Chunk {
+    const moved = this.#mutableVersions().splice(slot);
+    for (const version of moved) this.#updateTotals(version, -1);
+    const chunk = new Chunk(this.owner, this.keys.splice(slot), moved, this.#rangeTombstone);
+    this.#releaseRangeTombstone();
     return chunk;
   }
 
@@ -133,35 +139,35 @@ export class Chunk {
     readonly written: number;
     readonly superseded: number;
   } {
-    const sweep = new Sweep(this.#versions as Version[], this.#living, revision);
-    const written = this.#keyBytes + this.#living * overheadBytes;
-    const superseded = this.#bytes + written;
-    this.#sweep = sweep;
+    const rangeTombstone = new Sweep(this.#versions as Version[], this.#liveCount, revision);
+    const writtenBytes = this.#keyBytes + this.#liveCount * overheadBytes;
+    const supersededBytes = this.#bytes + writtenBytes;
+    this.#rangeTombstone = rangeTombstone;
     this.#versions = [];
-    this.#swept = this.keys.length;
-    this.#living = 0;
+    this.#bulkDeletedCount = this.keys.length;
+    this.#liveCount = 0;
     this.#bytes = 0;
     this.#keyBytes = 0;
-    return { sweep, written, superseded };
+    return { sweep: rangeTombstone, written: writtenBytes, superseded: supersededBytes };
   }
 
   /** Returns `#versions` with one element per key, ready to be modified. */
-  #byPlace(): (Version | undefined)[] {
+  #mutableVersions(): (Version | undefined)[] {
     if (this.#versions.length === 0) this.#versions = this.keys.map(() => undefined);
     return this.#versions;
   }
 
   /** Drops the range tombstone once no key needs it, because it retains the old versions of all keys. */
-  #forgetSweep(): void {
-    if (this.#swept === 0) this.#sweep = undefined;
+  #releaseRangeTombstone(): void {
+    if (this.#bulkDeletedCount === 0) this.#rangeTombstone = undefined;
   }
 
-  #count(version: Version | undefined, by: 1 | -1): void {
-    if (version === undefined) this.#swept += by;
+  #updateTotals(version: Version | undefined, delta: 1 | -1): void {
+    if (version === undefined) this.#bulkDeletedCount += delta;
     if (version === undefined || version.version === 0) return;
-    this.#living += by;
-    this.#bytes += by * version.bytes;
-    this.#keyBytes += by * version.key.length;
-    if (version.lease !== 0n) this.#leased += by;
+    this.#liveCount += delta;
+    this.#bytes += delta * version.bytes;
+    this.#keyBytes += delta * version.key.length;
+    if (version.lease !== 0n) this.#leasedCount += delta;
   }
 }

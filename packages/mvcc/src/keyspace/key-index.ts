@@ -22,9 +22,9 @@ export class KeyIndex {
   #chunks: Chunk[] = [];
   #owner = {};
   /** The key and position of the last search. Cached because a write looks up its key just before it sets it. */
-  #sought: Bytes | undefined;
-  #at = 0;
-  #place = 0;
+  #lastKey: Bytes | undefined;
+  #chunkIndex = 0;
+  #slot = 0;
 
   /** Returns a copy-on-write copy. Later changes to either index do not affect the other. */
   copy(): KeyIndex {
@@ -36,23 +36,23 @@ export class KeyIndex {
   }
 
   get(key: Bytes): Version | undefined {
-    return this.#find(key) ? this.#chunks[this.#at]?.versionAt(this.#place) : undefined;
+    return this.#seek(key) ? this.#chunks[this.#chunkIndex]?.versionAt(this.#slot) : undefined;
   }
 
   /** `previous` must be the result of `get` for the same key. */
-  set(version: Version, before: Version | undefined): void {
-    if (version.key !== this.#sought) this.#find(version.key);
-    if (before === undefined) this.#insert(version);
-    else this.#own(this.#at).replace(this.#place, version);
+  set(version: Version, previous: Version | undefined): void {
+    if (version.key !== this.#lastKey) this.#seek(version.key);
+    if (previous === undefined) this.#insert(version);
+    else this.#writableChunk(this.#chunkIndex).replace(this.#slot, version);
   }
 
   /** Removes a deleted key from the index. */
   remove(key: Bytes): void {
-    if (!this.#find(key)) return;
-    this.#sought = undefined;
-    const chunk = this.#own(this.#at);
-    chunk.remove(this.#place);
-    if (chunk.keys.length === 0) this.#chunks.splice(this.#at, 1);
+    if (!this.#seek(key)) return;
+    this.#lastKey = undefined;
+    const chunk = this.#writableChunk(this.#chunkIndex);
+    chunk.remove(this.#slot);
+    if (chunk.keys.length === 0) this.#chunks.splice(this.#chunkIndex, 1);
   }
 
   /**
@@ -62,8 +62,8 @@ export class KeyIndex {
   walk(range: KeyRange, revision: number, visit: (version: Version) => boolean): void {
     this.eachChunk(range, ({ chunk, start, end }) => {
       const versions = chunk.versionsAt(revision);
-      for (let place = start; place < Math.min(end, versions.length); place += 1) {
-        const version = versions[place];
+      for (let slot = start; slot < Math.min(end, versions.length); slot += 1) {
+        const version = versions[slot];
         if (version !== undefined && !visit(version)) return false;
       }
       return true;
@@ -91,40 +91,44 @@ export class KeyIndex {
   }
 
   /** Calls `visit` for each chunk that overlaps the range, until it returns false. */
-  eachChunk(range: KeyRange, visit: (part: ChunkPart) => boolean): void {
+  eachChunk(range: KeyRange, visit: (slice: ChunkPart) => boolean): void {
     if (isEmptyRange(range)) return;
     const { from, to } = range;
-    let at = this.#chunkOf(from);
-    let start = placeOf(this.#chunks[at]?.keys ?? [], from);
-    for (let chunk = this.#chunks[at]; chunk !== undefined; chunk = this.#chunks[at]) {
+    let chunkIndex = this.#findChunk(from);
+    let start = lowerBound(this.#chunks[chunkIndex]?.keys ?? [], from);
+    for (
+      let chunk = this.#chunks[chunkIndex];
+      chunk !== undefined;
+      chunk = this.#chunks[chunkIndex]
+    ) {
       const { keys } = chunk;
-      const end = to === undefined || (keys.at(-1) ?? '') < to ? keys.length : placeOf(keys, to);
-      const place = at;
-      const own = (): Chunk => this.#own(place);
-      if (!visit({ chunk, start, end, own }) || end < keys.length) return;
-      at += 1;
+      const end = to === undefined || (keys.at(-1) ?? '') < to ? keys.length : lowerBound(keys, to);
+      const visitedIndex = chunkIndex;
+      const getWritable = (): Chunk => this.#writableChunk(visitedIndex);
+      if (!visit({ chunk, start, end, own: getWritable }) || end < keys.length) return;
+      chunkIndex += 1;
       start = 0;
     }
   }
 
   /** Seeks to the key, or to where it would be inserted. Returns true if the key exists. */
-  #find(key: Bytes): boolean {
-    this.#sought = key;
-    const last = this.#chunks.at(-1)?.keys;
+  #seek(key: Bytes): boolean {
+    this.#lastKey = key;
+    const lastKeys = this.#chunks.at(-1)?.keys;
     // Fast path for keys that arrive in order, as they do from a snapshot.
-    if (last !== undefined && (last.at(-1) ?? '') < key) {
-      this.#at = this.#chunks.length - 1;
-      this.#place = last.length;
+    if (lastKeys !== undefined && (lastKeys.at(-1) ?? '') < key) {
+      this.#chunkIndex = this.#chunks.length - 1;
+      this.#slot = lastKeys.length;
       return false;
     }
-    this.#at = this.#chunkOf(key);
-    const keys = this.#chunks[this.#at]?.keys ?? [];
-    this.#place = placeOf(keys, key);
-    return keys[this.#place] === key;
+    this.#chunkIndex = this.#findChunk(key);
+    const keys = this.#chunks[this.#chunkIndex]?.keys ?? [];
+    this.#slot = lowerBound(keys, key);
+    return keys[this.#slot] === key;
   }
 
   /** Returns the index of the last chunk that starts at or before `key`, or 0 if there is none. */
-  #chunkOf(key: Bytes): number {
+  #findChunk(key: Bytes): number {
     let low = 0;
     let high = this.#chunks.length;
     while (low < high) {
@@ -136,29 +140,29 @@ export class KeyIndex {
   }
 
   /** Returns the chunk for modification, copying it first unless this index owns it. */
-  #own(at: number): Chunk {
-    const chunk = this.#chunks[at];
+  #writableChunk(chunkIndex: number): Chunk {
+    const chunk = this.#chunks[chunkIndex];
     if (chunk?.owner === this.#owner) return chunk;
-    const own = chunk?.copyFor(this.#owner) ?? new Chunk(this.#owner, [], []);
-    this.#chunks[at] = own;
-    return own;
+    const writable = chunk?.copyFor(this.#owner) ?? new Chunk(this.#owner, [], []);
+    this.#chunks[chunkIndex] = writable;
+    return writable;
   }
 
   #insert(version: Version): void {
-    const [at, place] = [this.#at, this.#place];
-    this.#sought = undefined;
-    const chunk = this.#own(at);
-    chunk.insert(place, version);
+    const [chunkIndex, slot] = [this.#chunkIndex, this.#slot];
+    this.#lastKey = undefined;
+    const chunk = this.#writableChunk(chunkIndex);
+    chunk.insert(slot, version);
     const { length } = chunk.keys;
     if (length <= chunkKeysMax) return;
     // When appending, split at the end, so that keys inserted in order leave full chunks.
-    const moved = chunk.splitAt(place === length - 1 ? place : length >>> 1);
-    this.#chunks.splice(at + 1, 0, moved);
+    const moved = chunk.splitAt(slot === length - 1 ? slot : length >>> 1);
+    this.#chunks.splice(chunkIndex + 1, 0, moved);
   }
 }
 
 /** Returns the first slot whose key is not less than `key`. */
-function placeOf(keys: readonly Bytes[], key: Bytes): number {
+function lowerBound(keys: readonly Bytes[], key: Bytes): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -17,17 +17,17 @@ export class Keyspace {
   #revision = 1;
   #compactRevision: number;
   /** Bytes of all versions ever written. `#supersededBytes` counts those that no readable revision needs. */
-  #written = 0;
-  #superseded = 0;
+  #writtenBytes = 0;
+  #supersededBytes = 0;
   #putBytes = 0;
   /**
    * Log positions. Compaction has freed everything before `#compactedPosition`, and must continue
    * to `#compactTarget`.
    */
-  #compacted = 0;
-  #toCompact = 0;
+  #compactedPosition = 0;
+  #compactTarget = 0;
   /** Each hold keeps compaction from freeing anything past its revision. */
-  readonly #holders = new Set<{ readonly revision: number }>();
+  readonly #compactionHolds = new Set<{ readonly revision: number }>();
 
   /** A `compactRevision` of -1 means that nothing has been compacted. */
   constructor(compactRevision = -1) {
@@ -55,7 +55,7 @@ export class Keyspace {
   }
 
   get bytes(): number {
-    return this.#written - this.#superseded + this.leases.size * leaseBytes;
+    return this.#writtenBytes - this.#supersededBytes + this.leases.size * leaseBytes;
   }
 
   /** Total size of the keys and values put since startup or since the last snapshot was restored. */
@@ -73,7 +73,7 @@ export class Keyspace {
     copy.#log = this.#log.copy();
     copy.#leases = this.#leases;
     copy.#revision = this.#revision;
-    copy.#written = this.#written;
+    copy.#writtenBytes = this.#writtenBytes;
     copy.#putBytes = this.#putBytes;
     return copy;
   }
@@ -83,67 +83,67 @@ export class Keyspace {
     this.#index = copy.#index;
     this.#log = copy.#log;
     this.#revision = copy.#revision;
-    this.#written = copy.#written;
+    this.#writtenBytes = copy.#writtenBytes;
     this.#putBytes = copy.#putBytes;
   }
 
   put(key: Bytes, value: Bytes, lease: bigint, revision: number): void {
-    const before = this.index.get(key);
-    const living = before?.living;
+    const previous = this.index.get(key);
+    const current = previous?.living;
     this.#putBytes += key.length + value.length;
     const content = {
       key,
-      createRevision: living?.createRevision ?? revision,
+      createRevision: current?.createRevision ?? revision,
       modRevision: revision,
-      version: (living?.version ?? 0) + 1,
+      version: (current?.version ?? 0) + 1,
       value,
       lease,
     };
-    this.#add(new Version(content, before), before);
+    this.#add(new Version(content, previous), previous);
   }
 
   /** `current` must be the latest version of its key. */
-  delete(living: Version, revision: number): void {
-    const { key } = living;
-    this.#add(tombstone(key, revision, living), living);
+  delete(current: Version, revision: number): void {
+    const { key } = current;
+    this.#add(tombstone(key, revision, current), current);
   }
 
   /**
    * Deletes the live keys in a range, or only those attached to `options.lease`. Stops after about
    * `options.stepsMax` steps.
    */
-  deleteRange(range: KeyRange, options: RangeDeletion): DeletedPart {
-    let left = options.stepsMax;
+  deleteRange(range: KeyRange, options: DeleteRangeOptions): DeleteRangeProgress {
+    let stepsLeft = options.stepsMax;
     let deleted = 0;
     let next: Bytes | undefined;
-    this.index.eachChunk(range, (part) => {
-      const { chunk, start } = part;
-      if (isSpared(part, options)) return true;
-      if (left <= 0) {
+    this.index.eachChunk(range, (slice) => {
+      const { chunk, start } = slice;
+      if (hasNothingToDelete(slice, options)) return true;
+      if (stepsLeft <= 0) {
         next = chunk.keys[start];
         return false;
       }
-      if (canSweep(part, options)) {
-        left -= stepsPerSweep;
-        deleted += this.#sweep(part.own(), options.revision);
+      if (canDeleteInBulk(slice, options)) {
+        stepsLeft -= stepsPerBulkDelete;
+        deleted += this.#deleteChunk(slice.own(), options.revision);
         return true;
       }
-      const end = Math.min(part.end, start + left);
-      left -= end - start;
-      deleted += this.#deleteKeys({ ...part, end }, options);
-      if (end < part.end) next = chunk.keys[end];
-      return end === part.end;
+      const end = Math.min(slice.end, start + stepsLeft);
+      stepsLeft -= end - start;
+      deleted += this.#deleteKeys({ ...slice, end }, options);
+      if (end < slice.end) next = chunk.keys[end];
+      return end === slice.end;
     });
     return { deleted, next };
   }
 
   /** Estimates how many steps it takes to delete the range. */
-  stepsToDelete(range: KeyRange, seesPairs: boolean): number {
-    const options = seesPairs ? { prevKvs: [] } : {};
+  stepsToDelete(range: KeyRange, returnsPrevKvs: boolean): number {
+    const options = returnsPrevKvs ? { prevKvs: [] } : {};
     let steps = 0;
-    this.index.eachChunk(range, (part) => {
-      if (isSpared(part, options)) return true;
-      steps += canSweep(part, options) ? stepsPerSweep : part.end - part.start;
+    this.index.eachChunk(range, (slice) => {
+      if (hasNothingToDelete(slice, options)) return true;
+      steps += canDeleteInBulk(slice, options) ? stepsPerBulkDelete : slice.end - slice.start;
       return true;
     });
     return steps;
@@ -152,8 +152,8 @@ export class Keyspace {
   /** Makes older revisions unreadable immediately. `continueCompaction` frees them later. */
   compact(revision: number): void {
     this.#compactRevision = revision;
-    this.#toCompact = this.log.find(revision + 1);
-    this.#superseded = this.log.supersededBefore(this.#toCompact);
+    this.#compactTarget = this.log.find(revision + 1);
+    this.#supersededBytes = this.log.supersededBefore(this.#compactTarget);
   }
 
   /** Advances the revision by `count`. The skipped revisions cannot be read. */
@@ -165,26 +165,26 @@ export class Keyspace {
   }
 
   get isCompacting(): boolean {
-    return this.#compacted < this.#toCompact;
+    return this.#compactedPosition < this.#compactTarget;
   }
 
   /** Frees the history behind at most `versionsMax` versions. Returns true if more can be freed now. */
   continueCompaction(versionsMax: number): boolean {
     let revision = this.#compactRevision;
-    for (const holder of this.#holders) revision = Math.min(revision, holder.revision);
-    const free = this.log.find(revision + 1);
-    const end = Math.min(this.#compacted + versionsMax, free);
-    for (; this.#compacted < end; this.#compacted += 1) {
-      const version = this.log.at(this.#compacted);
+    for (const hold of this.#compactionHolds) revision = Math.min(revision, hold.revision);
+    const limit = this.log.find(revision + 1);
+    const end = Math.min(this.#compactedPosition + versionsMax, limit);
+    for (; this.#compactedPosition < end; this.#compactedPosition += 1) {
+      const version = this.log.at(this.#compactedPosition);
       if (version === undefined) continue;
       // Every revision that is still readable sees this version or a later one.
       version.forgetPrevious();
-      const isGone = version.version === 0 && this.index.get(version.key) === version;
-      if (isGone) this.index.remove(version.key);
+      const isDeleted = version.version === 0 && this.index.get(version.key) === version;
+      if (isDeleted) this.index.remove(version.key);
     }
     // Keep the compacted revision itself, because watchers may still start there.
     this.log.dropBefore(Math.min(end, this.log.find(revision)));
-    return this.#compacted < free;
+    return this.#compactedPosition < limit;
   }
 
   /**
@@ -192,21 +192,21 @@ export class Keyspace {
    * compactions continue. Otherwise a series of overlapping reads could block them forever.
    */
   holdCompaction(revision = this.#compactRevision): () => void {
-    const holder = { revision };
-    this.#holders.add(holder);
-    return () => void this.#holders.delete(holder);
+    const hold = { revision };
+    this.#compactionHolds.add(hold);
+    return () => void this.#compactionHolds.delete(hold);
   }
 
   /** Adds a version from a snapshot. The versions of each key must be loaded oldest first. */
   load(kv: KeyValue): void {
-    const before = this.index.get(kv.key);
-    const version = new Version(kv, before);
+    const previous = this.index.get(kv.key);
+    const version = new Version(kv, previous);
     if (kv.modRevision >= this.#compactRevision) {
-      this.#add(version, before);
+      this.#add(version, previous);
       return;
     }
-    this.#written += version.bytes;
-    this.index.set(version, before);
+    this.#writtenBytes += version.bytes;
+    this.index.set(version, previous);
     this.leases.move(version.key, 0n, version.lease);
   }
 
@@ -214,47 +214,54 @@ export class Keyspace {
     this.compact(this.#compactRevision);
   }
 
-  #deleteKeys({ chunk, start, end, own }: ChunkPart, options: RangeDeletion): number {
+  #deleteKeys(
+    { chunk, start, end, own: getWritable }: ChunkPart,
+    options: DeleteRangeOptions,
+  ): number {
     const { revision, lease, prevKvs } = options;
     let deleted = 0;
-    for (let place = start; place < end; place += 1) {
-      const living = chunk.livingAt(place);
-      if (living === undefined || (lease !== undefined && living.lease !== lease)) continue;
-      const deletion = tombstone(living.key, revision, living);
-      own().replace(place, deletion);
-      this.#record(deletion, living);
-      prevKvs?.push(living);
+    for (let slot = start; slot < end; slot += 1) {
+      const current = chunk.livingAt(slot);
+      if (current === undefined || (lease !== undefined && current.lease !== lease)) continue;
+      const deletion = tombstone(current.key, revision, current);
+      getWritable().replace(slot, deletion);
+      this.#record(deletion, current);
+      prevKvs?.push(current);
       deleted += 1;
     }
     return deleted;
   }
 
-  #sweep(chunk: Chunk, revision: number): number {
-    const { sweep, written, superseded } = chunk.sweep(revision);
+  #deleteChunk(chunk: Chunk, revision: number): number {
+    const {
+      sweep: rangeTombstone,
+      written: writtenBytes,
+      superseded: supersededBytes,
+    } = chunk.sweep(revision);
     this.#revision = revision;
-    this.#written += written;
-    this.log.pushSweep(sweep, superseded);
-    return sweep.count;
+    this.#writtenBytes += writtenBytes;
+    this.log.pushSweep(rangeTombstone, supersededBytes);
+    return rangeTombstone.count;
   }
 
-  #add(version: Version, before: Version | undefined): void {
-    this.index.set(version, before);
-    this.#record(version, before);
+  #add(version: Version, previous: Version | undefined): void {
+    this.index.set(version, previous);
+    this.#record(version, previous);
   }
 
   /** Records a change everywhere except in the index: the revision, byte counts, log and leases. */
-  #record(version: Version, before: Version | undefined): void {
+  #record(version: Version, previous: Version | undefined): void {
     const { bytes } = version;
     this.#revision = version.modRevision;
-    this.#written += bytes;
-    this.log.push(version, (before?.living?.bytes ?? 0) + (version.version === 0 ? bytes : 0));
-    this.leases.move(version.key, before?.lease ?? 0n, version.lease);
+    this.#writtenBytes += bytes;
+    this.log.push(version, (previous?.living?.bytes ?? 0) + (version.version === 0 ? bytes : 0));
+    this.leases.move(version.key, previous?.lease ?? 0n, version.lease);
   }
 }
 
 const leaseBytes = 64;
 
-export type RangeDeletion = {
+export type DeleteRangeOptions = {
   readonly revision: number;
   readonly stepsMax: number;
   /** If set, only the keys attached to this lease are deleted. */
@@ -263,28 +270,35 @@ export type RangeDeletion = {
   readonly prevKvs?: Version[] | undefined;
 };
 
-export type DeletedPart = {
+export type DeleteRangeProgress = {
   readonly deleted: number;
   /** The key to continue from, or undefined if the deletion is complete. */
   readonly next: Bytes | undefined;
 };
 
-type Wanted = Pick<RangeDeletion, 'lease' | 'prevKvs'>;
+type DeleteFilter = Pick<DeleteRangeOptions, 'lease' | 'prevKvs'>;
 
-function isSpared({ chunk, start, end }: ChunkPart, { lease }: Wanted): boolean {
+function hasNothingToDelete({ chunk, start, end }: ChunkPart, { lease }: DeleteFilter): boolean {
   return start === end || chunk.living === 0 || (lease !== undefined && chunk.leased === 0);
 }
 
 /** True if the whole chunk can be deleted with a range tombstone, without visiting its keys. */
-function canSweep({ chunk, start, end }: ChunkPart, { lease, prevKvs }: Wanted): boolean {
-  const isWhole = end - start === chunk.keys.length && chunk.living >= sweptLeast;
+function canDeleteInBulk(
+  { chunk, start, end }: ChunkPart,
+  { lease, prevKvs }: DeleteFilter,
+): boolean {
+  const coversChunk = end - start === chunk.keys.length && chunk.living >= bulkDeleteKeysMin;
   return (
-    isWhole && !chunk.isSwept && chunk.leased === 0 && lease === undefined && prevKvs === undefined
+    coversChunk &&
+    !chunk.isSwept &&
+    chunk.leased === 0 &&
+    lease === undefined &&
+    prevKvs === undefined
   );
 }
 
 /** For fewer keys, individual tombstones use less memory. */
-const sweptLeast = 32;
+const bulkDeleteKeysMin = 32;
 
 /** Deleting a chunk in bulk takes about as long as deleting this many single keys. */
-const stepsPerSweep = 8;
+const stepsPerBulkDelete = 8;

@@ -10,10 +10,10 @@ export type Lease = {
   readonly keys: ReadonlySet<Bytes>;
 };
 
-type KeptLease = Lease & { renewedAt: number; readonly keys: Set<Bytes> };
+type MutableLease = Lease & { renewedAt: number; readonly keys: Set<Bytes> };
 
 export class LeaseBook {
-  readonly #leases = new Map<bigint, KeptLease>();
+  readonly #leases = new Map<bigint, MutableLease>();
 
   get size(): number {
     return this.#leases.size;
@@ -36,9 +36,9 @@ export class LeaseBook {
   }
 
   /** Returns false if the lease does not exist. */
-  renew(id: bigint, at: number): boolean {
+  renew(id: bigint, logIndex: number): boolean {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) lease.renewedAt = at;
+    if (lease !== undefined) lease.renewedAt = logIndex;
     return lease !== undefined;
   }
 

@@ -12,40 +12,40 @@ export const stepsMaxByDefault = 5000;
 /** Counts the steps of an operation across all of its loops. */
 export class Pace {
   readonly #stepsMax: number;
-  #left: number;
+  #stepsLeft: number;
 
   constructor(stepsMax: number) {
     this.#stepsMax = stepsMax;
-    this.#left = stepsMax;
+    this.#stepsLeft = stepsMax;
   }
 
   /** Counts one step. Returns true if it is time to yield. */
   step(): boolean {
-    this.#left -= 1;
-    if (this.#left > 0) return false;
-    this.#left = this.#stepsMax;
+    this.#stepsLeft -= 1;
+    if (this.#stepsLeft > 0) return false;
+    this.#stepsLeft = this.#stepsMax;
     return true;
   }
 }
 
 /** Runs an incremental computation to the end without pausing. */
-export function finished<Value>(parts: Parts<Value>): Value {
-  let part = parts.next();
-  while (part.done !== true) part = parts.next();
-  return part.value;
+export function finished<Value>(task: Parts<Value>): Value {
+  let step = task.next();
+  while (step.done !== true) step = task.next();
+  return step.value;
 }
 
 /**
  * Runs `task`, and keeps compaction from freeing currently readable revisions from its first yield
  * until it ends.
  */
-export function* holdingCompaction<Value>(keyspace: Keyspace, parts: Parts<Value>): Parts<Value> {
-  let part = parts.next();
-  if (part.done === true) return part.value;
+export function* holdingCompaction<Value>(keyspace: Keyspace, task: Parts<Value>): Parts<Value> {
+  let step = task.next();
+  if (step.done === true) return step.value;
   const release = keyspace.holdCompaction();
   try {
-    for (; part.done !== true; part = parts.next()) yield;
-    return part.value;
+    for (; step.done !== true; step = task.next()) yield;
+    return step.value;
   } finally {
     release();
   }

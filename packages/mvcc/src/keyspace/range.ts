@@ -21,60 +21,70 @@ export function readRange(keyspace: Keyspace, request: RangeRequest): RangeRespo
 export function* rangeInParts(
   keyspace: Keyspace,
   request: RangeRequest,
-  newest: number,
-  pace: Pace,
+  currentRevision: number,
+  budget: Pace,
 ): Parts<RangeResponse> {
-  if (request.rangeEnd === '') return readKey(keyspace, request, newest);
+  if (request.rangeEnd === '') return readKey(keyspace, request, currentRevision);
   const isSorted = request.sortTarget !== 0 || request.sortOrder === 2;
   const limit = request.limit > 0 ? request.limit : Infinity;
   const kvsMax = request.countOnly ? 0 : isSorted ? Infinity : limit + 1;
-  const { kvs: found, count } = yield* find(keyspace, request, newest, kvsMax, pace);
-  const header = { revision: newest };
+  const { kvs: matches, count } = yield* findMatches(
+    keyspace,
+    request,
+    currentRevision,
+    kvsMax,
+    budget,
+  );
+  const header = { revision: currentRevision };
   if (request.countOnly) return { header, kvs: [], more: false, count };
-  let kvs = isSorted ? yield* sorted(request, found, pace) : found;
+  let kvs = isSorted ? yield* sortKvs(request, matches, budget) : matches;
   const more = kvs.length > limit;
   if (more) kvs = kvs.slice(0, limit);
-  if (request.keysOnly) kvs = yield* withoutValues(kvs, pace);
+  if (request.keysOnly) kvs = yield* withoutValues(kvs, budget);
   return { header, kvs, more, count };
 }
 
-function readKey(keyspace: Keyspace, request: RangeRequest, newest: number): RangeResponse {
-  const revision = request.revision > 0 ? request.revision : newest;
+function readKey(
+  keyspace: Keyspace,
+  request: RangeRequest,
+  currentRevision: number,
+): RangeResponse {
+  const revision = request.revision > 0 ? request.revision : currentRevision;
   const kv = keyspace.index.get(request.key)?.at(revision);
-  const header = { revision: newest };
+  const header = { revision: currentRevision };
   if (kv === undefined) return { header, kvs: [], more: false, count: 0 };
-  const isShown = !request.countOnly && (!hasFilter(request) || passes(request, kv));
-  const kvs = isShown ? [request.keysOnly ? withoutValue(kv) : kv] : [];
+  const isIncluded = !request.countOnly && (!hasFilter(request) || passesFilters(request, kv));
+  const kvs = isIncluded ? [request.keysOnly ? withoutValue(kv) : kv] : [];
   return { header, kvs, more: false, count: 1 };
 }
 
-type Found = { readonly kvs: readonly KeyValue[]; readonly count: number };
+type RangeMatches = { readonly kvs: readonly KeyValue[]; readonly count: number };
 
 /** Returns the first `kvsMax` pairs that pass the filters, and the total number of keys in the range. */
-function* find(
+function* findMatches(
   keyspace: Keyspace,
   request: RangeRequest,
-  newest: number,
+  currentRevision: number,
   kvsMax: number,
-  pace: Pace,
-): Parts<Found> {
+  budget: Pace,
+): Parts<RangeMatches> {
   const { index } = keyspace;
-  const revision = request.revision > 0 ? request.revision : newest;
-  const filters = hasFilter(request);
+  const revision = request.revision > 0 ? request.revision : currentRevision;
+  const isFiltered = hasFilter(request);
   const range = keyRange(request.key, request.rangeEnd);
   const kvs: KeyValue[] = [];
   let count = 0;
   /** The index can count the keys only at the current revision. For an older one, every key must be visited. */
-  const isCounted = (): boolean => kvs.length >= kvsMax && revision === keyspace.revision;
+  const canCountFromIndex = (): boolean => kvs.length >= kvsMax && revision === keyspace.revision;
   const visit = (version: Version): boolean => {
     const kv = version.at(revision);
     if (kv === undefined) return true;
     count += 1;
-    if (kvs.length < kvsMax && (!filters || passes(request, kv))) kvs.push(kv);
-    return !isCounted();
+    if (kvs.length < kvsMax && (!isFiltered || passesFilters(request, kv))) kvs.push(kv);
+    return !canCountFromIndex();
   };
-  if (!isCounted()) yield* walkInParts(index, range, revision, pace, visit);
-  return { kvs, count: isCounted() ? index.count(range) : count };
+  if (!canCountFromIndex()) yield* walkInParts(index, range, revision, budget, visit);
+  return { kvs, count: canCountFromIndex() ? index.count(range) : count };
 }
 
 function hasFilter(request: RangeRequest): boolean {
@@ -86,7 +96,7 @@ function hasFilter(request: RangeRequest): boolean {
   );
 }
 
-function passes(request: RangeRequest, kv: KeyValue): boolean {
+function passesFilters(request: RangeRequest, kv: KeyValue): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   return (
     (minModRevision === 0 || kv.modRevision >= minModRevision) &&
@@ -97,28 +107,28 @@ function passes(request: RangeRequest, kv: KeyValue): boolean {
 }
 
 /** Ties stay in ascending key order, even in a descending sort. */
-function* sorted(
+function* sortKvs(
   request: RangeRequest,
   kvs: readonly KeyValue[],
-  pace: Pace,
+  budget: Pace,
 ): Parts<readonly KeyValue[]> {
   const order = request.sortOrder === 2 ? -1 : 1;
   if (request.sortTarget === 0) return order === 1 ? kvs : kvs.toReversed();
   const target = sortTargets[request.sortTarget] ?? 'key';
   const compare = (a: KeyValue, b: KeyValue): number =>
     a[target] < b[target] ? -order : a[target] > b[target] ? order : 0;
-  return yield* sortedInParts(kvs, compare, pace);
+  return yield* sortedInParts(kvs, compare, budget);
 }
 
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const;
 
-function* withoutValues(kvs: readonly KeyValue[], pace: Pace): Parts<readonly KeyValue[]> {
-  const bare: KeyValue[] = [];
+function* withoutValues(kvs: readonly KeyValue[], budget: Pace): Parts<readonly KeyValue[]> {
+  const stripped: KeyValue[] = [];
   for (const kv of kvs) {
-    bare.push(withoutValue(kv));
-    if (pace.step()) yield;
+    stripped.push(withoutValue(kv));
+    if (budget.step()) yield;
   }
-  return bare;
+  return stripped;
 }
 
 function withoutValue(kv: KeyValue): KeyValue {

@@ -11,32 +11,32 @@ import type { ResponseOp, TxnRequest, TxnResponse } from '../requests/requests.j
 export function* readTxnInParts(
   keyspace: Keyspace,
   request: TxnRequest,
-  pace: Pace,
+  budget: Pace,
 ): Parts<Result<TxnResponse>> {
   const { revision, compactRevision } = keyspace;
-  const plan = yield* planInParts(keyspace, request, revision, pace);
+  const plan = yield* planInParts(keyspace, request, revision, budget);
   const error = refusalOfPlan(keyspace, plan, { revision, compactRevision });
   if (error !== undefined) return refused(error);
-  return { ok: true, response: yield* readPlanInParts(keyspace, plan, revision, pace) };
+  return { ok: true, response: yield* readPlanInParts(keyspace, plan, revision, budget) };
 }
 
 function* readPlanInParts(
   keyspace: Keyspace,
   plan: Plan,
-  newest: number,
-  pace: Pace,
+  currentRevision: number,
+  budget: Pace,
 ): Parts<TxnResponse> {
   const responses: ResponseOp[] = [];
   for (const { operation, nested } of plan.steps) {
     const { requestRange } = operation;
     if (requestRange !== undefined) {
-      const responseRange = yield* rangeInParts(keyspace, requestRange, newest, pace);
+      const responseRange = yield* rangeInParts(keyspace, requestRange, currentRevision, budget);
       responses.push({ responseRange });
     } else if (nested !== undefined) {
-      const response = yield* readPlanInParts(keyspace, nested, newest, pace);
+      const response = yield* readPlanInParts(keyspace, nested, currentRevision, budget);
       responses.push({ responseTxn: { ...response, header: { revision: 0 } } });
     } else responses.push({});
-    if (pace.step()) yield;
+    if (budget.step()) yield;
   }
-  return { header: { revision: newest }, succeeded: plan.succeeded, responses };
+  return { header: { revision: currentRevision }, succeeded: plan.succeeded, responses };
 }

@@ -17,9 +17,9 @@ const blockLength = 1024;
 export class RevisionLog {
   #blocks: Block[] = [];
   #end = 0;
-  #superseded = 0;
+  #supersededBytes = 0;
   /** The last block accessed, because positions are mostly read sequentially. */
-  #recent: Block | undefined;
+  #cachedBlock: Block | undefined;
 
   /** Returns a copy. Later additions to either log do not affect the other. */
   copy(): RevisionLog {
@@ -31,7 +31,7 @@ export class RevisionLog {
       copy.#blocks.push({ ...last, versions: [...versions], superseded: [...superseded] });
     }
     copy.#end = this.#end;
-    copy.#superseded = this.#superseded;
+    copy.#supersededBytes = this.#supersededBytes;
     return copy;
   }
 
@@ -49,33 +49,33 @@ export class RevisionLog {
   push(version: Version, superseded: number): void {
     let block = this.#blocks.at(-1);
     if (block?.sweep !== undefined || (block?.versions.length ?? blockLength) >= blockLength) {
-      block = this.#begin(undefined);
+      block = this.#startBlock(undefined);
     }
-    this.#superseded += superseded;
+    this.#supersededBytes += superseded;
     block?.versions.push(version);
-    block?.superseded.push(this.#superseded);
+    block?.superseded.push(this.#supersededBytes);
     this.#end += 1;
   }
 
   /** Appends all tombstones of a bulk deletion. */
-  pushSweep(sweep: Sweep, superseded: number): void {
-    this.#superseded += superseded;
-    this.#begin(sweep).superseded.push(this.#superseded);
-    this.#end += sweep.count;
+  pushSweep(rangeTombstone: Sweep, superseded: number): void {
+    this.#supersededBytes += superseded;
+    this.#startBlock(rangeTombstone).superseded.push(this.#supersededBytes);
+    this.#end += rangeTombstone.count;
   }
 
-  at(place: number): Version | undefined {
-    const block = this.#blockOf(place);
+  at(position: number): Version | undefined {
+    const block = this.#findBlock(position);
     return block?.sweep === undefined
-      ? block?.versions[place - block.start]
-      : block.sweep.at(place - block.start);
+      ? block?.versions[position - block.start]
+      : block.sweep.at(position - block.start);
   }
 
   /** Returns the bytes superseded by the versions before `position`, which must be the start of a revision. */
-  supersededBefore(place: number): number {
-    const block = this.#blockOf(place - 1);
+  supersededBefore(position: number): number {
+    const block = this.#findBlock(position - 1);
     if (block === undefined) return 0;
-    return block.superseded[block.sweep === undefined ? place - 1 - block.start : 0] ?? 0;
+    return block.superseded[block.sweep === undefined ? position - 1 - block.start : 0] ?? 0;
   }
 
   /** Returns the first position whose version has this revision or a later one. */
@@ -91,42 +91,43 @@ export class RevisionLog {
   }
 
   /** Drops the blocks that end before `position`. */
-  dropBefore(place: number): void {
-    this.#recent = undefined;
-    this.#blocks.splice(0, Math.max(this.#indexOf(place), 0));
+  dropBefore(position: number): void {
+    this.#cachedBlock = undefined;
+    this.#blocks.splice(0, Math.max(this.#findBlockIndex(position), 0));
   }
 
-  #begin(sweep: Sweep | undefined): Block {
-    const block = { start: this.#end, versions: [], sweep, superseded: [] };
+  #startBlock(rangeTombstone: Sweep | undefined): Block {
+    const block = { start: this.#end, versions: [], sweep: rangeTombstone, superseded: [] };
     this.#blocks.push(block);
     return block;
   }
 
-  #revisionAt(place: number): number {
-    const block = this.#blockOf(place);
-    return (block?.sweep ?? block?.versions[place - block.start])?.modRevision ?? 0;
+  #revisionAt(position: number): number {
+    const block = this.#findBlock(position);
+    return (block?.sweep ?? block?.versions[position - block.start])?.modRevision ?? 0;
   }
 
-  #blockOf(place: number): Block | undefined {
-    const recent = this.#recent;
-    if (recent !== undefined && place >= recent.start && place < endOf(recent)) return recent;
-    this.#recent = this.#blocks[this.#indexOf(place)];
-    return this.#recent;
+  #findBlock(position: number): Block | undefined {
+    const cached = this.#cachedBlock;
+    if (cached !== undefined && position >= cached.start && position < blockEnd(cached))
+      return cached;
+    this.#cachedBlock = this.#blocks[this.#findBlockIndex(position)];
+    return this.#cachedBlock;
   }
 
   /** Returns the index of the last block that starts at or before `position`, or -1 if that block was dropped. */
-  #indexOf(place: number): number {
+  #findBlockIndex(position: number): number {
     let low = 0;
     let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#blocks[middle]?.start ?? 0) <= place) low = middle + 1;
+      if ((this.#blocks[middle]?.start ?? 0) <= position) low = middle + 1;
       else high = middle;
     }
     return low - 1;
   }
 }
 
-function endOf({ start, versions, sweep }: Block): number {
-  return start + (sweep?.count ?? versions.length);
+function blockEnd({ start, versions, sweep: rangeTombstone }: Block): number {
+  return start + (rangeTombstone?.count ?? versions.length);
 }

@@ -1,46 +1,46 @@
 // An incremental merge sort. Short runs are sorted natively and then merged pairwise.
 import type { Pace, Parts } from './pace.js';
 
-type Compare<One> = (a: One, b: One) => number;
+type Compare<Item> = (a: Item, b: Item) => number;
 
 /** A run of this length takes a few milliseconds to sort. */
 const runLength = 4096;
 
 /** The sort is stable. */
-export function* sortedInParts<One>(
-  all: readonly One[],
-  compare: Compare<One>,
-  pace: Pace,
-): Parts<readonly One[]> {
-  if (all.length <= runLength) return all.toSorted(compare);
-  let runs: (readonly One[])[] = [];
-  for (let at = 0; at < all.length; at += runLength) {
-    runs.push(all.slice(at, at + runLength).sort(compare));
+export function* sortedInParts<Item>(
+  items: readonly Item[],
+  compare: Compare<Item>,
+  budget: Pace,
+): Parts<readonly Item[]> {
+  if (items.length <= runLength) return items.toSorted(compare);
+  let runs: (readonly Item[])[] = [];
+  for (let i = 0; i < items.length; i += runLength) {
+    runs.push(items.slice(i, i + runLength).sort(compare));
     yield;
   }
   while (runs.length > 1) {
-    const merged: (readonly One[])[] = [];
-    for (let at = 0; at < runs.length; at += 2) {
-      merged.push(yield* merge(runs[at] ?? [], runs[at + 1] ?? [], compare, pace));
+    const merged: (readonly Item[])[] = [];
+    for (let i = 0; i < runs.length; i += 2) {
+      merged.push(yield* merge(runs[i] ?? [], runs[i + 1] ?? [], compare, budget));
     }
     runs = merged;
   }
   return runs[0] ?? [];
 }
 
-function* merge<One>(
-  some: readonly One[],
-  more: readonly One[],
-  compare: Compare<One>,
-  pace: Pace,
-): Parts<readonly One[]> {
-  const [last, next] = [some.at(-1), more[0]];
-  if (last === undefined || next === undefined || compare(last, next) <= 0)
-    return some.concat(more);
-  const merged: One[] = [];
+function* merge<Item>(
+  left: readonly Item[],
+  right: readonly Item[],
+  compare: Compare<Item>,
+  budget: Pace,
+): Parts<readonly Item[]> {
+  const [leftLast, rightFirst] = [left.at(-1), right[0]];
+  if (leftLast === undefined || rightFirst === undefined || compare(leftLast, rightFirst) <= 0)
+    return left.concat(right);
+  const merged: Item[] = [];
   let [i, j] = [0, 0];
-  while (i < some.length && j < more.length) {
-    const [a, b] = [some[i] as One, more[j] as One];
+  while (i < left.length && j < right.length) {
+    const [a, b] = [left[i] as Item, right[j] as Item];
     if (compare(a, b) <= 0) {
       merged.push(a);
       i += 1;
@@ -48,7 +48,7 @@ function* merge<One>(
       merged.push(b);
       j += 1;
     }
-    if (pace.step()) yield;
+    if (budget.step()) yield;
   }
-  return merged.concat(some.slice(i), more.slice(j));
+  return merged.concat(left.slice(i), right.slice(j));
 }

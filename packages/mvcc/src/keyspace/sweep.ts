@@ -15,28 +15,28 @@ export class Sweep {
    */
   #versions: readonly Version[];
   /** Tombstones that `versionOf` created ahead of the others, keyed by slot. */
-  readonly #early = new Map<number, Version>();
-  #isMade = false;
+  readonly #createdOnDemand = new Map<number, Version>();
+  #isMaterialized = false;
 
-  constructor(before: readonly Version[], count: number, revision: number) {
-    this.#versions = before;
+  constructor(previousVersions: readonly Version[], count: number, revision: number) {
+    this.#versions = previousVersions;
     this.count = count;
     this.modRevision = revision;
   }
 
   /** Returns the latest version of one key, without creating tombstones for the other keys. */
   versionOf(key: Bytes): Version | undefined {
-    let place = 0;
+    let slot = 0;
     let end = this.#versions.length;
-    while (place < end) {
-      const middle = (place + end) >>> 1;
-      if ((this.#versions[middle]?.key ?? '') < key) place = middle + 1;
+    while (slot < end) {
+      const middle = (slot + end) >>> 1;
+      if ((this.#versions[middle]?.key ?? '') < key) slot = middle + 1;
       else end = middle;
     }
-    const version = this.#versions[place];
+    const version = this.#versions[slot];
     if (version?.living === undefined) return version;
-    const deletion = this.#deletionOf(version, place);
-    this.#early.set(place, deletion);
+    const deletion = this.#tombstoneFor(version, slot);
+    this.#createdOnDemand.set(slot, deletion);
     return deletion;
   }
 
@@ -46,24 +46,24 @@ export class Sweep {
   }
 
   /** Returns the tombstone at `slot`, in key order. */
-  at(place: number): Version | undefined {
-    this.#make();
-    return this.#tombstones[place];
+  at(slot: number): Version | undefined {
+    this.#materialize();
+    return this.#tombstones[slot];
   }
 
-  #make(): void {
-    if (this.#isMade) return;
-    this.#isMade = true;
-    this.#versions = this.#versions.map((version, place) => {
+  #materialize(): void {
+    if (this.#isMaterialized) return;
+    this.#isMaterialized = true;
+    this.#versions = this.#versions.map((version, slot) => {
       if (version.living === undefined) return version;
-      const deletion = this.#deletionOf(version, place);
+      const deletion = this.#tombstoneFor(version, slot);
       this.#tombstones.push(deletion);
       return deletion;
     });
-    this.#early.clear();
+    this.#createdOnDemand.clear();
   }
 
-  #deletionOf(version: Version, place: number): Version {
-    return this.#early.get(place) ?? tombstone(version.key, this.modRevision, version);
+  #tombstoneFor(version: Version, slot: number): Version {
+    return this.#createdOnDemand.get(slot) ?? tombstone(version.key, this.modRevision, version);
   }
 }

@@ -27,26 +27,26 @@ export type Plan = {
 type Step = { readonly operation: RequestOp; readonly nested: Plan | undefined };
 
 /** Maximum number of comparisons and operations in a transaction that takes the fast path. */
-const shortMax = 16;
+const shortTxnSizeMax = 16;
 
 /** Chooses the branches by evaluating the comparisons at `revision`, unaffected by concurrent writes. */
 export function* planInParts(
   keyspace: Keyspace,
   request: TxnRequest,
   revision: number,
-  pace: Pace,
+  budget: Pace,
 ): Parts<Plan> {
   let succeeded = true;
   for (const compare of request.compare) {
-    succeeded = yield* holds(keyspace, compare, revision, pace);
+    succeeded = yield* evaluateCompare(keyspace, compare, revision, budget);
     if (!succeeded) break;
   }
   const steps: Step[] = [];
   for (const operation of succeeded ? request.success : request.failure) {
     const { requestTxn } = operation;
-    const nested = requestTxn && (yield* planInParts(keyspace, requestTxn, revision, pace));
+    const nested = requestTxn && (yield* planInParts(keyspace, requestTxn, revision, budget));
     steps.push({ operation, nested });
-    if (pace.step()) yield;
+    if (budget.step()) yield;
   }
   return { succeeded, steps };
 }
@@ -57,8 +57,8 @@ export function* planInParts(
  */
 export function isShort({ compare, success, failure }: TxnRequest): boolean {
   return (
-    compare.length + success.length + failure.length <= shortMax &&
-    compare.every(isOfOneKey) &&
+    compare.length + success.length + failure.length <= shortTxnSizeMax &&
+    compare.every(isSingleKey) &&
     success.every(isShortOperation) &&
     failure.every(isShortOperation)
   );
@@ -67,7 +67,9 @@ export function isShort({ compare, success, failure }: TxnRequest): boolean {
 /** Runs a short transaction without generators, which would cost more than the work itself. */
 export function runShort(keyspace: Keyspace, request: TxnRequest): TxnResponse | MvccError {
   const { revision } = keyspace;
-  const succeeded = request.compare.every((compare) => holdsForKey(keyspace, compare, revision));
+  const succeeded = request.compare.every((compare) =>
+    evaluateKeyCompare(keyspace, compare, revision),
+  );
   const operations = succeeded ? request.success : request.failure;
   const steps = operations.map((operation) => ({ operation, nested: undefined }));
   const error = refusalOfPlan(keyspace, { succeeded, steps });
@@ -82,10 +84,10 @@ export function runShort(keyspace: Keyspace, request: TxnRequest): TxnResponse |
 }
 
 function isShortOperation({ requestPut, requestRange }: RequestOp): boolean {
-  return requestRange === undefined ? requestPut !== undefined : isOfOneKey(requestRange);
+  return requestRange === undefined ? requestPut !== undefined : isSingleKey(requestRange);
 }
 
-function isOfOneKey({ rangeEnd }: Pick<Compare, 'rangeEnd'>): boolean {
+function isSingleKey({ rangeEnd }: Pick<Compare, 'rangeEnd'>): boolean {
   return rangeEnd === '';
 }
 
@@ -99,8 +101,11 @@ export function refusalOfPlan(
   revisions: Revisions = keyspace,
 ): MvccError | undefined {
   return (
-    firstFault(plan, ({ requestPut }) => requestPut && refusalOfPutInTxn(keyspace, requestPut)) ??
-    firstFault(plan, ({ requestRange }) => {
+    findFirstError(
+      plan,
+      ({ requestPut }) => requestPut && refusalOfPutInTxn(keyspace, requestPut),
+    ) ??
+    findFirstError(plan, ({ requestRange }) => {
       return requestRange && refusalOfRevision(revisions, requestRange.revision);
     })
   );
@@ -113,19 +118,19 @@ export function refusalOfRevision(revisions: Revisions, revision: number): MvccE
 }
 
 /** Counts the plan's operations and the keys that they may touch. Stops counting past `workMax`. */
-export function workOf(keyspace: Keyspace, plan: Plan, most: number): number {
+export function workOf(keyspace: Keyspace, plan: Plan, workMax: number): number {
   let work = 0;
   for (const { operation, nested } of plan.steps) {
-    const { requestDeleteRange: deletion, requestRange: reading } = operation;
+    const { requestDeleteRange: deletion, requestRange: read } = operation;
     work += 1;
     if (deletion !== undefined) {
       const range = keyRange(deletion.key, deletion.rangeEnd);
       work += keyspace.stepsToDelete(range, deletion.prevKv);
-    } else if (reading !== undefined && reading.rangeEnd !== '') {
-      work += keyspace.index.size(keyRange(reading.key, reading.rangeEnd));
+    } else if (read !== undefined && read.rangeEnd !== '') {
+      work += keyspace.index.size(keyRange(read.key, read.rangeEnd));
     }
-    if (nested !== undefined) work += workOf(keyspace, nested, most - work);
-    if (work > most) break;
+    if (nested !== undefined) work += workOf(keyspace, nested, workMax - work);
+    if (work > workMax) break;
   }
   return work;
 }
@@ -134,8 +139,8 @@ export function workOf(keyspace: Keyspace, plan: Plan, most: number): number {
 export function* runPlanInParts(
   keyspace: Keyspace,
   plan: Plan,
-  change: ChangeInParts,
-  pace = new Pace(change.stepsMax),
+  options: ChangeInParts,
+  budget = new Pace(options.stepsMax),
 ): Parts<TxnResponse> {
   const responses: ResponseOp[] = [];
   for (const { operation, nested } of plan.steps) {
@@ -143,18 +148,18 @@ export function* runPlanInParts(
     if (requestRange !== undefined) {
       const { revision } = keyspace;
       responses.push({
-        responseRange: yield* rangeInParts(keyspace, requestRange, revision, pace),
+        responseRange: yield* rangeInParts(keyspace, requestRange, revision, budget),
       });
     } else if (requestPut !== undefined) {
-      responses.push({ responsePut: putKey(keyspace, requestPut, change.revision) });
+      responses.push({ responsePut: putKey(keyspace, requestPut, options.revision) });
     } else if (requestDeleteRange !== undefined) {
-      const responseDeleteRange = yield* deleteKeys(keyspace, requestDeleteRange, change);
+      const responseDeleteRange = yield* deleteKeys(keyspace, requestDeleteRange, options);
       responses.push({ responseDeleteRange });
     } else if (nested !== undefined) {
-      const response = yield* runPlanInParts(keyspace, nested, change, pace);
+      const response = yield* runPlanInParts(keyspace, nested, options, budget);
       responses.push({ responseTxn: { ...response, header: { revision: 0 } } });
     } else responses.push({});
-    if (pace.step()) yield;
+    if (budget.step()) yield;
   }
   return { header: { revision: keyspace.revision }, succeeded: plan.succeeded, responses };
 }
@@ -173,47 +178,52 @@ export function isSerializable(request: TxnRequest): boolean {
   });
 }
 
-function everyOperation(request: TxnRequest, test: (operation: RequestOp) => boolean): boolean {
+function everyOperation(
+  request: TxnRequest,
+  predicate: (operation: RequestOp) => boolean,
+): boolean {
   const passes = (operation: RequestOp): boolean => {
     const { requestTxn } = operation;
-    return test(operation) && (requestTxn === undefined || everyOperation(requestTxn, test));
+    return (
+      predicate(operation) && (requestTxn === undefined || everyOperation(requestTxn, predicate))
+    );
   };
   return request.success.every(passes) && request.failure.every(passes);
 }
 
-function firstFault(
+function findFirstError(
   plan: Plan,
-  faultOf: (operation: RequestOp) => MvccError | undefined,
+  validate: (operation: RequestOp) => MvccError | undefined,
 ): MvccError | undefined {
   for (const { operation, nested } of plan.steps) {
-    const fault = nested === undefined ? faultOf(operation) : firstFault(nested, faultOf);
-    if (fault !== undefined) return fault;
+    const error = nested === undefined ? validate(operation) : findFirstError(nested, validate);
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
 /** Every key in the range must match. A range without keys is compared like a single missing key. */
-function* holds(
+function* evaluateCompare(
   keyspace: Keyspace,
   compare: Compare,
   revision: number,
-  pace: Pace,
+  budget: Pace,
 ): Parts<boolean> {
-  if (isOfOneKey(compare)) return holdsForKey(keyspace, compare, revision);
+  if (isSingleKey(compare)) return evaluateKeyCompare(keyspace, compare, revision);
   const range = keyRange(compare.key, compare.rangeEnd);
-  let keys = 0;
+  let keyCount = 0;
   let result = true;
-  yield* walkInParts(keyspace.index, range, revision, pace, (version) => {
+  yield* walkInParts(keyspace.index, range, revision, budget, (version) => {
     const kv = version.at(revision);
     if (kv === undefined) return true;
-    keys += 1;
+    keyCount += 1;
     result = matches(compare, kv);
     return result;
   });
-  return keys === 0 ? matches(compare, undefined) : result;
+  return keyCount === 0 ? matches(compare, undefined) : result;
 }
 
-function holdsForKey({ index }: Keyspace, compare: Compare, revision: number): boolean {
+function evaluateKeyCompare({ index }: Keyspace, compare: Compare, revision: number): boolean {
   return matches(compare, index.get(compare.key)?.at(revision));
 }
 
@@ -221,20 +231,21 @@ function matches(compare: Compare, kv: KeyValue | undefined): boolean {
   const target = compareTargets[compare.target];
   // A missing key has no value, not even an empty one.
   if (target === 'value' && kv === undefined) return false;
-  const [is, wanted] = target === undefined ? [0, 0] : [(kv ?? missing)[target], compare[target]];
+  const [actual, expected] =
+    target === undefined ? [0, 0] : [(kv ?? missingKey)[target], compare[target]];
   switch (compare.result) {
     case 0:
-      return is === wanted;
+      return actual === expected;
     case 1:
-      return is > wanted;
+      return actual > expected;
     case 2:
-      return is < wanted;
+      return actual < expected;
     case 3:
-      return is !== wanted;
+      return actual !== expected;
     default:
       return true;
   }
 }
 
 const compareTargets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
-const missing = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };
+const missingKey = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };

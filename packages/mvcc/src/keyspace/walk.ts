@@ -11,17 +11,17 @@ export function* walkInParts(
   index: KeyIndex,
   { from, to }: KeyRange,
   revision: number,
-  pace: Pace,
+  budget: Pace,
   visit: (version: Version) => boolean,
 ): Parts<void> {
   let next: Bytes | undefined = from;
   while (next !== undefined) {
-    const rest = { from: next, to };
+    const remaining = { from: next, to };
     // The cast prevents narrowing, because the compiler cannot see that the callback assigns `next`.
     next = undefined as Bytes | undefined;
-    index.walk(rest, revision, (version) => {
+    index.walk(remaining, revision, (version) => {
       if (!visit(version)) return false;
-      if (!pace.step()) return true;
+      if (!budget.step()) return true;
       next = `${version.key}\0`;
       return false;
     });

@@ -16,12 +16,12 @@ export type MvccError =
   | 'tooManyOperations'
   | 'valueProvided';
 
-export type Refused<Why = MvccError> = { readonly ok: false; readonly error: Why };
-export type Result<Response, Why = MvccError> =
+export type Refused<Reason = MvccError> = { readonly ok: false; readonly error: Reason };
+export type Result<Response, Reason = MvccError> =
   | { readonly ok: true; readonly response: Response }
-  | Refused<Why>;
+  | Refused<Reason>;
 
-export function refused<Why = MvccError>(error: Why): Refused<Why> {
+export function refused<Reason = MvccError>(error: Reason): Refused<Reason> {
   return { ok: false, error };
 }
 

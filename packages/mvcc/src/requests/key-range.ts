@@ -25,20 +25,22 @@ export function isEmptyRange({ from, to }: KeyRange): boolean {
 }
 
 /** Merges two lists of ranges into one that is sorted and has no overlaps. */
-export function unionOf(some: readonly KeyRange[], more: readonly KeyRange[]): KeyRange[] {
-  const all = [...some, ...more].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0));
+export function unionOf(first: readonly KeyRange[], second: readonly KeyRange[]): KeyRange[] {
+  const sorted = [...first, ...second].sort((a, b) =>
+    a.from < b.from ? -1 : a.from > b.from ? 1 : 0,
+  );
   const union: KeyRange[] = [];
-  for (const range of all) {
+  for (const range of sorted) {
     const last = union.at(-1);
     if (last === undefined || (last.to !== undefined && last.to < range.from)) union.push(range);
-    else union[union.length - 1] = { from: last.from, to: laterEnd(last.to, range.to) };
+    else union[union.length - 1] = { from: last.from, to: maxEnd(last.to, range.to) };
   }
   return union;
 }
 
 /** `ranges` must be sorted and must not overlap. */
 export function isInUnion(ranges: readonly KeyRange[], key: Bytes): boolean {
-  return rangeWith(ranges, key) !== undefined;
+  return findContainingRange(ranges, key) !== undefined;
 }
 
 /**
@@ -46,12 +48,12 @@ export function isInUnion(ranges: readonly KeyRange[], key: Bytes): boolean {
  * no two are adjacent.
  */
 export function isCovered(ranges: readonly KeyRange[], { from, to }: KeyRange): boolean {
-  const range = rangeWith(ranges, from);
+  const range = findContainingRange(ranges, from);
   if (range === undefined) return false;
   return range.to === undefined || (to !== undefined && to <= range.to);
 }
 
-function rangeWith(ranges: readonly KeyRange[], key: Bytes): KeyRange | undefined {
+function findContainingRange(ranges: readonly KeyRange[], key: Bytes): KeyRange | undefined {
   let low = 0;
   let high = ranges.length;
   while (low < high) {
@@ -64,7 +66,7 @@ function rangeWith(ranges: readonly KeyRange[], key: Bytes): KeyRange | undefine
   return range !== undefined && isInRange(range, key) ? range : undefined;
 }
 
-function laterEnd(one: Bytes | undefined, other: Bytes | undefined): Bytes | undefined {
-  if (one === undefined || other === undefined) return undefined;
-  return one > other ? one : other;
+function maxEnd(a: Bytes | undefined, b: Bytes | undefined): Bytes | undefined {
+  if (a === undefined || b === undefined) return undefined;
+  return a > b ? a : b;
 }

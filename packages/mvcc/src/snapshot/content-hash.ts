@@ -17,20 +17,20 @@ export function* contentHash(
   const walk = new ContentWalk(keyspace, revision);
   writeHead(record, walk);
   let sum = hash32(record.written());
-  let left = versionsMax;
-  const add = (version?: Version): boolean => {
-    left -= 1;
-    if (version === undefined) return left > 0;
+  let remaining = versionsMax;
+  const addVersion = (version?: Version): boolean => {
+    remaining -= 1;
+    if (version === undefined) return remaining > 0;
     record.clear();
     writeVersion(record, version);
     sum = (sum + hash32(record.written())) >>> 0;
-    return left > 0;
+    return remaining > 0;
   };
   const release = keyspace.holdCompaction();
   try {
-    while (walk.continue(add)) {
+    while (walk.continue(addVersion)) {
       yield;
-      left = versionsMax;
+      remaining = versionsMax;
     }
   } finally {
     release();

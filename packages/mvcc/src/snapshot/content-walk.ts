@@ -17,7 +17,7 @@ export class ContentWalk {
   readonly #keyspace: Keyspace;
   /** Undefined once the index phase has finished. */
   #nextKey: Bytes | undefined = '';
-  #place: number;
+  #position: number;
   readonly #end: number;
 
   constructor(keyspace: Keyspace, revision: number) {
@@ -26,7 +26,7 @@ export class ContentWalk {
     this.#keyspace = keyspace;
     // Before the first compaction, the log contains every version.
     if (this.compactRevision <= 1) this.#nextKey = undefined;
-    this.#place = keyspace.log.find(this.compactRevision);
+    this.#position = keyspace.log.find(this.compactRevision);
     this.#end = keyspace.log.find(revision + 1);
   }
 
@@ -42,39 +42,39 @@ export class ContentWalk {
     if (this.#nextKey === undefined) return false;
     const from = this.#nextKey;
     this.#nextKey = undefined;
-    this.#keyspace.index.walk({ from, to: undefined }, this.revision, (known) => {
-      const version = known.at(this.revision);
+    this.#keyspace.index.walk({ from, to: undefined }, this.revision, (latest) => {
+      const version = latest.at(this.revision);
       const isInLog = version !== undefined && version.modRevision >= this.compactRevision;
-      const goOn = visit(isInLog ? undefined : version);
-      if (!goOn) this.#nextKey = `${known.key}\0`;
-      return goOn;
+      const shouldContinue = visit(isInLog ? undefined : version);
+      if (!shouldContinue) this.#nextKey = `${latest.key}\0`;
+      return shouldContinue;
     });
-    return this.#hasKeys();
+    return this.#hasMoreKeys();
   }
 
-  #hasKeys(): boolean {
+  #hasMoreKeys(): boolean {
     return this.#nextKey !== undefined;
   }
 
   #walkLog(visit: (version?: Version) => boolean): boolean {
-    let goOn = true;
-    for (; goOn && this.#place < this.#end; this.#place += 1) {
-      const version = this.#keyspace.log.at(this.#place);
+    let shouldContinue = true;
+    for (; shouldContinue && this.#position < this.#end; this.#position += 1) {
+      const version = this.#keyspace.log.at(this.#position);
       if (version === undefined) continue;
-      const before = this.#before(version);
-      if (before !== undefined) visit(before);
-      goOn = visit(version);
+      const base = this.#baseVersion(version);
+      if (base !== undefined) visit(base);
+      shouldContinue = visit(version);
     }
-    return this.#place < this.#end;
+    return this.#position < this.#end;
   }
 
   /**
    * If `version` is its key's first change after the compacted revision, returns the older version
    * that is visible at that revision.
    */
-  #before(version: Version): Version | undefined {
+  #baseVersion(version: Version): Version | undefined {
     if (version.modRevision <= this.compactRevision) return undefined;
-    const before = version.previous?.living;
-    return before !== undefined && before.modRevision < this.compactRevision ? before : undefined;
+    const base = version.previous?.living;
+    return base !== undefined && base.modRevision < this.compactRevision ? base : undefined;
   }
 }

@@ -12,26 +12,26 @@ export type ForeignContent = {
 
 export function keyspaceOf({ compactRevision, versions, leases }: ForeignContent): Keyspace {
   /** The latest version of each key before the compacted revision. An interrupted compaction can leave several. */
-  const old = new Map<Bytes, KeyValue>();
+  const baseVersions = new Map<Bytes, KeyValue>();
   const history: KeyValue[] = [];
   for (const kv of versions) {
     if (kv.modRevision >= compactRevision) history.push(kv);
-    else if (kv.version === 0) old.delete(kv.key);
-    else old.set(kv.key, kv);
+    else if (kv.version === 0) baseVersions.delete(kv.key);
+    else baseVersions.set(kv.key, kv);
   }
   // etcd drops deletions at the compacted revision, but this store needs a change in every revision.
   if (compactRevision > 1 && history[0]?.modRevision !== compactRevision) {
-    history.unshift(deletionOfNothing(compactRevision));
+    history.unshift(placeholderTombstone(compactRevision));
   }
   const keyspace = new Keyspace(compactRevision > 0 ? compactRevision : -1);
   for (const { id, grantedTtl } of leases) keyspace.leases.add(id, grantedTtl, 0);
-  for (const kv of old.values()) keyspace.load(kv);
+  for (const kv of baseVersions.values()) keyspace.load(kv);
   for (const kv of history) keyspace.load(kv);
   keyspace.finishLoading();
   return keyspace;
 }
 
 /** A tombstone for the empty key, which no client can request. */
-function deletionOfNothing(modRevision: number): KeyValue {
+function placeholderTombstone(modRevision: number): KeyValue {
   return { key: '', createRevision: 0, modRevision, version: 0, value: '', lease: 0n };
 }

@@ -15,55 +15,55 @@ export type HeadRecord = { readonly revision: number; readonly compactRevision: 
 export type LeaseRecord = Omit<Lease, 'keys'>;
 export type EndRecord = { readonly versions: number; readonly bytes: number };
 
-export function writeHead(to: ByteWriter, head: HeadRecord): void {
-  to.byte(recordTag.head);
-  to.integer(head.revision);
-  to.integer(head.compactRevision + 1);
+export function writeHead(writer: ByteWriter, head: HeadRecord): void {
+  writer.byte(recordTag.head);
+  writer.integer(head.revision);
+  writer.integer(head.compactRevision + 1);
 }
 
-export function readHead(from: ByteReader): HeadRecord {
-  return { revision: from.integer(), compactRevision: from.integer() - 1 };
+export function readHead(reader: ByteReader): HeadRecord {
+  return { revision: reader.integer(), compactRevision: reader.integer() - 1 };
 }
 
-export function writeLease(to: ByteWriter, lease: LeaseRecord): void {
-  to.byte(recordTag.lease);
-  to.id(lease.id);
-  to.float(lease.grantedTtl);
-  to.float(lease.renewedAt);
+export function writeLease(writer: ByteWriter, lease: LeaseRecord): void {
+  writer.byte(recordTag.lease);
+  writer.id(lease.id);
+  writer.float(lease.grantedTtl);
+  writer.float(lease.renewedAt);
 }
 
-export function readLease(from: ByteReader): LeaseRecord {
-  return { id: from.id(), grantedTtl: from.float(), renewedAt: from.float() };
+export function readLease(reader: ByteReader): LeaseRecord {
+  return { id: reader.id(), grantedTtl: reader.float(), renewedAt: reader.float() };
 }
 
-export function writeVersion(to: ByteWriter, kv: KeyValue): void {
-  to.byte(recordTag.version);
-  to.integer(kv.modRevision);
-  to.latin1(kv.key);
-  to.integer(kv.version);
+export function writeVersion(writer: ByteWriter, kv: KeyValue): void {
+  writer.byte(recordTag.version);
+  writer.integer(kv.modRevision);
+  writer.latin1(kv.key);
+  writer.integer(kv.version);
   if (kv.version === 0) return;
-  to.integer(kv.createRevision);
-  to.byte(kv.lease === 0n ? 0 : 1);
-  if (kv.lease !== 0n) to.id(kv.lease);
-  to.latin1(kv.value);
+  writer.integer(kv.createRevision);
+  writer.byte(kv.lease === 0n ? 0 : 1);
+  if (kv.lease !== 0n) writer.id(kv.lease);
+  writer.latin1(kv.value);
 }
 
-export function readVersion(from: ByteReader): KeyValue {
-  const modRevision = from.integer();
-  const key = from.latin1();
-  const version = from.integer();
+export function readVersion(reader: ByteReader): KeyValue {
+  const modRevision = reader.integer();
+  const key = reader.latin1();
+  const version = reader.integer();
   if (version === 0) return { key, createRevision: 0, modRevision, version, value: '', lease: 0n };
-  const createRevision = from.integer();
-  const lease = from.byte() === 0 ? 0n : from.id();
-  return { key, createRevision, modRevision, version, value: from.latin1(), lease };
+  const createRevision = reader.integer();
+  const lease = reader.byte() === 0 ? 0n : reader.id();
+  return { key, createRevision, modRevision, version, value: reader.latin1(), lease };
 }
 
-export function writeEnd(to: ByteWriter, end: EndRecord): void {
-  to.byte(recordTag.end);
-  to.integer(end.versions);
-  to.integer(end.bytes);
+export function writeEnd(writer: ByteWriter, end: EndRecord): void {
+  writer.byte(recordTag.end);
+  writer.integer(end.versions);
+  writer.integer(end.bytes);
 }
 
-export function readEnd(from: ByteReader): EndRecord {
-  return { versions: from.integer(), bytes: from.integer() };
+export function readEnd(reader: ByteReader): EndRecord {
+  return { versions: reader.integer(), bytes: reader.integer() };
 }

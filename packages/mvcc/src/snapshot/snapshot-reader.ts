@@ -20,27 +20,27 @@ import {
 /** The chunks may be split at any position. Yields after each frame, which is about 128 KiB. */
 export function* readSnapshot(chunks: Iterable<Uint8Array>): Parts<Keyspace> {
   const source = new ChunkSource(chunks);
-  const start = source.take(preamble.length) ?? cutOff();
-  const known = preamble.length - 1;
-  if (preamble.some((byte, at) => at < known && start[at] !== byte)) {
-    return damaged('it has no valid v3 snapshot header');
+  const preambleBytes = source.take(preamble.length) ?? throwTruncated();
+  const magicLength = preamble.length - 1;
+  if (preamble.some((byte, i) => i < magicLength && preambleBytes[i] !== byte)) {
+    return throwDamaged('it has no valid v3 snapshot header');
   }
-  if (start[known] !== preamble[known]) {
-    return damaged(`version ${start[known] ?? 0} is not supported`);
+  if (preambleBytes[magicLength] !== preamble[magicLength]) {
+    return throwDamaged(`version ${preambleBytes[magicLength] ?? 0} is not supported`);
   }
   const loader = new Loader();
   while (!loader.isOver) {
-    const header = source.take(frameHeaderBytes) ?? cutOff();
+    const header = source.take(frameHeaderBytes) ?? throwTruncated();
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
-    const payload = source.take(view.getUint32(0, true)) ?? cutOff();
+    const payload = source.take(view.getUint32(0, true)) ?? throwTruncated();
     if (hash32(payload) !== view.getUint32(4, true)) {
-      return damaged('the hash of a frame does not match');
+      return throwDamaged('the hash of a frame does not match');
     }
-    const reader = new ByteReader(payload, damaged);
+    const reader = new ByteReader(payload, throwDamaged);
     while (!reader.isAtEnd) loader.read(reader);
     yield;
   }
-  if (source.take(1) !== undefined) return damaged('there is data after its end');
+  if (source.take(1) !== undefined) return throwDamaged('there is data after its end');
   return loader.keyspace;
 }
 
@@ -52,33 +52,33 @@ class Loader {
   #revision = 0;
   #versions = 0;
 
-  read(from: ByteReader): void {
-    const tag = from.byte();
-    if (this.isOver) return damaged('there is a record after its end');
+  read(reader: ByteReader): void {
+    const tag = reader.byte();
+    if (this.isOver) return throwDamaged('there is a record after its end');
     if ((tag === recordTag.head) === this.#hasHead) {
-      return damaged('its header is misplaced');
+      return throwDamaged('its header is misplaced');
     }
     switch (tag) {
       case recordTag.head: {
-        const { revision, compactRevision } = readHead(from);
+        const { revision, compactRevision } = readHead(reader);
         this.#hasHead = true;
         this.#revision = revision;
         this.keyspace = new Keyspace(compactRevision);
         return;
       }
       case recordTag.lease: {
-        const { id, grantedTtl, renewedAt } = readLease(from);
+        const { id, grantedTtl, renewedAt } = readLease(reader);
         this.keyspace.leases.add(id, grantedTtl, renewedAt);
         return;
       }
       case recordTag.version:
-        this.#load(readVersion(from));
+        this.#load(readVersion(reader));
         return;
       case recordTag.end:
-        this.#finish(readEnd(from));
+        this.#finish(readEnd(reader));
         return;
       default:
-        return damaged(`it contains a record of unknown kind ${tag}`);
+        return throwDamaged(`it contains a record of unknown kind ${tag}`);
     }
   }
 
@@ -88,17 +88,17 @@ class Loader {
     if (kv.modRevision < compactRevision) {
       const isFirst = index.get(kv.key) === undefined;
       if (!isFirst || kv.version === 0)
-        return damaged('a key has versions that should have been compacted');
+        return throwDamaged('a key has versions that should have been compacted');
       this.keyspace.load(kv);
       return;
     }
     // Every revision has at least one change, so none may be missing.
-    const first = Math.max(compactRevision, 2);
-    const follows =
+    const firstRevision = Math.max(compactRevision, 2);
+    const isConsecutive =
       log.end === log.start
-        ? kv.modRevision === first
+        ? kv.modRevision === firstRevision
         : kv.modRevision === revision || kv.modRevision === revision + 1;
-    if (!follows) return damaged('its history has a gap');
+    if (!isConsecutive) return throwDamaged('its history has a gap');
     this.keyspace.load(kv);
   }
 
@@ -106,17 +106,17 @@ class Loader {
     this.isOver = true;
     this.keyspace.finishLoading();
     const { revision, bytes } = this.keyspace;
-    if (revision !== this.#revision) return damaged('its history ends too early');
+    if (revision !== this.#revision) return throwDamaged('its history ends too early');
     if (this.#versions !== end.versions || bytes !== end.bytes) {
-      return damaged('its content does not match its final record');
+      return throwDamaged('its content does not match its final record');
     }
   }
 }
 
-function cutOff(): never {
-  return damaged('it is truncated');
+function throwTruncated(): never {
+  return throwDamaged('it is truncated');
 }
 
-function damaged(reason: string): never {
+function throwDamaged(reason: string): never {
   throw new MvccSnapshotError(`cannot restore the v3 store from this snapshot: ${reason}`);
 }

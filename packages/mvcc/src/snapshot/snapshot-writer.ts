@@ -19,34 +19,34 @@ const bytesPerSkip = 16;
 export class SnapshotWriter {
   readonly #walk: ContentWalk;
   readonly #bytes: number;
-  readonly #to = new ByteWriter();
-  readonly #release: () => void;
+  readonly #writer = new ByteWriter();
+  readonly #releaseCompaction: () => void;
   #versions = 0;
   #isStarted = false;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(keyspace: Keyspace) {
     this.#walk = new ContentWalk(keyspace, keyspace.revision);
     this.#bytes = keyspace.bytes;
-    writeHead(this.#to, this.#walk);
-    for (const lease of keyspace.leases.all()) writeLease(this.#to, lease);
-    this.#release = keyspace.holdCompaction();
+    writeHead(this.#writer, this.#walk);
+    for (const lease of keyspace.leases.all()) writeLease(this.#writer, lease);
+    this.#releaseCompaction = keyspace.holdCompaction();
   }
 
   /** Does about `maxBytes` of work and returns the next chunk, or undefined when finished. */
   next(maxBytes: number): Uint8Array | undefined {
-    if (this.#isOver) return undefined;
+    if (this.#isFinished) return undefined;
     let skipped = 0;
     const write = (version?: Version): boolean => {
       if (version === undefined) skipped += bytesPerSkip;
       else {
-        writeVersion(this.#to, version);
+        writeVersion(this.#writer, version);
         this.#versions += 1;
       }
-      return this.#to.length + skipped < maxBytes;
+      return this.#writer.length + skipped < maxBytes;
     };
     if (!this.#walk.continue(write)) {
-      writeEnd(this.#to, { versions: this.#versions, bytes: this.#bytes });
+      writeEnd(this.#writer, { versions: this.#versions, bytes: this.#bytes });
       this.finish();
     }
     return this.#takeFrame();
@@ -54,13 +54,13 @@ export class SnapshotWriter {
 
   /** Ends the snapshot, whether or not it is complete, and lets compaction continue. */
   finish(): void {
-    this.#release();
-    this.#isOver = true;
+    this.#releaseCompaction();
+    this.#isFinished = true;
   }
 
   /** Returns the buffered records as one frame. The first frame is preceded by the preamble. */
   #takeFrame(): Uint8Array {
-    const payload = this.#to.written();
+    const payload = this.#writer.written();
     const head = this.#isStarted ? [] : preamble;
     const frame = new Uint8Array(head.length + frameHeaderBytes + payload.length);
     const view = new DataView(frame.buffer, head.length);
@@ -69,7 +69,7 @@ export class SnapshotWriter {
     view.setUint32(4, hash32(payload), true);
     frame.set(payload, head.length + frameHeaderBytes);
     this.#isStarted = true;
-    this.#to.clear();
+    this.#writer.clear();
     return frame;
   }
 }

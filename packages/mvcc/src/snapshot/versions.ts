@@ -9,21 +9,21 @@ import type { Version } from '../keyspace/version.js';
 /** Returns the versions in write order, yielding every `versionsMax` versions. */
 export function* versionsInOrder(keyspace: Keyspace, versionsMax: number): Parts<Version[]> {
   const walk = new ContentWalk(keyspace, keyspace.revision);
-  const before: Version[] = [];
+  const baseVersions: Version[] = [];
   const changes: Version[] = [];
-  const pace = new Pace(versionsMax);
-  const take = (version?: Version): boolean => {
+  const budget = new Pace(versionsMax);
+  const collect = (version?: Version): boolean => {
     // Changes arrive in log order, but interleaved with base versions, which must be sorted separately.
     if (version !== undefined) {
-      (version.modRevision < walk.compactRevision ? before : changes).push(version);
+      (version.modRevision < walk.compactRevision ? baseVersions : changes).push(version);
     }
-    return !pace.step();
+    return !budget.step();
   };
-  while (walk.continue(take)) yield;
-  const sorted = yield* sortedInParts(before, inOrder, pace);
+  while (walk.continue(collect)) yield;
+  const sorted = yield* sortedInParts(baseVersions, compareByRevision, budget);
   return sorted.concat(changes);
 }
 
-function inOrder(a: Version, b: Version): number {
+function compareByRevision(a: Version, b: Version): number {
   return a.modRevision - b.modRevision || (a.key < b.key ? -1 : 1);
 }

@@ -26,32 +26,34 @@ export class NaiveStore {
 
   /** Returns all keys that existed at `revision`, in key order. */
   at(revision: number): KeyValue[] {
-    const newest = new Map<string, KeyValue>();
-    for (const kv of this.changes) if (kv.modRevision <= revision) newest.set(kv.key, kv);
-    const living = [...newest.values()].filter(({ version }) => version > 0);
-    return living.sort((a, b) => (a.key < b.key ? -1 : 1));
+    const latest = new Map<string, KeyValue>();
+    for (const kv of this.changes) if (kv.modRevision <= revision) latest.set(kv.key, kv);
+    const liveKvs = [...latest.values()].filter(({ version }) => version > 0);
+    return liveKvs.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
   put(request: PutRequest): PutResponse | MvccError {
     return (
-      this.#leaseFault(request) ?? this.#keyFault(request) ?? this.#put(request, this.revision + 1)
+      this.#validateLease(request) ??
+      this.#validateKeyExists(request) ??
+      this.#put(request, this.revision + 1)
     );
   }
 
   deleteRange(request: DeleteRangeRequest, revision = this.revision + 1): DeleteRangeResponse {
-    const found = this.at(Infinity).filter(({ key }) => isIn(request, key));
-    this.#delete(found, revision);
-    const prevKvs = request.prevKv ? found : [];
-    return { header: { revision: this.revision }, deleted: found.length, prevKvs };
+    const matches = this.at(Infinity).filter(({ key }) => isIn(request, key));
+    this.#delete(matches, revision);
+    const prevKvs = request.prevKv ? matches : [];
+    return { header: { revision: this.revision }, deleted: matches.length, prevKvs };
   }
 
   range(request: RangeRequest): RangeResponse | MvccError {
     if (request.revision > this.revision) return 'futureRevision';
     if (request.revision > 0 && request.revision < this.compactRevision) return 'compacted';
-    const all = this.at(request.revision || Infinity).filter(({ key }) => isIn(request, key));
-    const head = { header: { revision: this.revision }, count: all.length };
-    if (request.countOnly) return { ...head, kvs: [], more: false };
-    const kvs = all.filter(
+    const inRange = this.at(request.revision || Infinity).filter(({ key }) => isIn(request, key));
+    const fields = { header: { revision: this.revision }, count: inRange.length };
+    if (request.countOnly) return { ...fields, kvs: [], more: false };
+    const kvs = inRange.filter(
       ({ modRevision, createRevision }) =>
         modRevision >= request.minModRevision &&
         modRevision <= (request.maxModRevision || Infinity) &&
@@ -63,20 +65,21 @@ export class NaiveStore {
     const order = request.sortOrder === 2 ? -1 : 1;
     kvs.sort((a, b) => (a[target] === b[target] ? 0 : a[target] < b[target] ? -order : order));
     const limit = request.limit || Infinity;
-    const shown = request.keysOnly ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs;
-    return { ...head, kvs: shown.slice(0, limit), more: kvs.length > limit };
+    const projected = request.keysOnly ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs;
+    return { ...fields, kvs: projected.slice(0, limit), more: kvs.length > limit };
   }
 
   txn(request: TxnRequest): TxnResponse | MvccError {
     const before = this.at(Infinity);
-    const operations = chosen(before, request);
+    const operations = chooseOperations(before, request);
     for (const { requestPut } of operations) {
-      const fault = requestPut && (this.#keyFault(requestPut) ?? this.#leaseFault(requestPut));
-      if (fault !== undefined) return fault;
+      const error =
+        requestPut && (this.#validateKeyExists(requestPut) ?? this.#validateLease(requestPut));
+      if (error !== undefined) return error;
     }
     for (const { requestRange } of operations) {
-      const answer = requestRange && this.range(requestRange);
-      if (typeof answer === 'string') return answer;
+      const response = requestRange && this.range(requestRange);
+      if (typeof response === 'string') return response;
     }
     return this.#run(request, before, this.revision + 1);
   }
@@ -118,7 +121,7 @@ export class NaiveStore {
     const base = this.at(this.compactRevision);
     const later = this.changes.filter((kv) => kv.modRevision > this.compactRevision);
     const bytes = [...base, ...later].map(({ key, value }) => key.length + value.length + 128);
-    return bytes.reduce((sum, one) => sum + one, 0) + this.leases.size * 64;
+    return bytes.reduce((sum, size) => sum + size, 0) + this.leases.size * 64;
   }
 
   keysOf(lease: bigint): KeyValue[] {
@@ -126,12 +129,12 @@ export class NaiveStore {
   }
 
   #run(request: TxnRequest, before: KeyValue[], revision: number): TxnResponse {
-    const succeeded = request.compare.every((compare) => holds(before, compare));
+    const succeeded = request.compare.every((compare) => evaluateCompare(before, compare));
     const branch = succeeded ? request.success : request.failure;
     const responses = branch.map((operation): ResponseOp => {
       const { requestPut, requestRange, requestDeleteRange, requestTxn } = operation;
       if (requestPut) return { responsePut: this.#put(requestPut, revision) };
-      if (requestRange) return { responseRange: sure(this.range(requestRange)) };
+      if (requestRange) return { responseRange: unwrap(this.range(requestRange)) };
       if (requestTxn) {
         const response = this.#run(requestTxn, before, revision);
         return { responseTxn: { ...response, header: { revision: 0 } } };
@@ -142,19 +145,25 @@ export class NaiveStore {
     return { header: { revision: this.revision }, succeeded, responses };
   }
 
-  #living(key: string): KeyValue | undefined {
+  #getLive(key: string): KeyValue | undefined {
     return this.at(Infinity).find((kv) => kv.key === key);
   }
 
-  #delete(found: readonly KeyValue[], revision: number): void {
-    if (found.length > 0) this.revision = revision;
-    const gone = { createRevision: 0, modRevision: revision, version: 0, value: '', lease: 0n };
-    for (const { key } of found) this.changes.push({ key, ...gone });
+  #delete(matches: readonly KeyValue[], revision: number): void {
+    if (matches.length > 0) this.revision = revision;
+    const tombstone = {
+      createRevision: 0,
+      modRevision: revision,
+      version: 0,
+      value: '',
+      lease: 0n,
+    };
+    for (const { key } of matches) this.changes.push({ key, ...tombstone });
   }
 
   /** An ignored value or lease is kept. It is empty if the same transaction has deleted the key. */
   #put(request: PutRequest, revision: number): PutResponse {
-    const before = this.#living(request.key);
+    const before = this.#getLive(request.key);
     this.revision = revision;
     this.changes.push({
       key: request.key,
@@ -167,13 +176,13 @@ export class NaiveStore {
     return { header: { revision }, prevKv: request.prevKv ? before : undefined };
   }
 
-  #leaseFault({ lease }: PutRequest): MvccError | undefined {
+  #validateLease({ lease }: PutRequest): MvccError | undefined {
     return lease === 0n || this.leases.has(lease) ? undefined : 'leaseNotFound';
   }
 
-  #keyFault({ key, ignoreValue, ignoreLease }: PutRequest): MvccError | undefined {
+  #validateKeyExists({ key, ignoreValue, ignoreLease }: PutRequest): MvccError | undefined {
     const needsKey = ignoreValue || ignoreLease;
-    return needsKey && this.#living(key) === undefined ? 'keyNotFound' : undefined;
+    return needsKey && this.#getLive(key) === undefined ? 'keyNotFound' : undefined;
   }
 }
 
@@ -183,26 +192,28 @@ export function isIn(range: { key: string; rangeEnd: string }, key: string): boo
 }
 
 /** Returns the operations that a transaction would run, with nested transactions flattened. */
-function chosen(before: readonly KeyValue[], request: TxnRequest): RequestOp[] {
-  const succeeded = request.compare.every((compare) => holds(before, compare));
+function chooseOperations(before: readonly KeyValue[], request: TxnRequest): RequestOp[] {
+  const succeeded = request.compare.every((compare) => evaluateCompare(before, compare));
   return (succeeded ? request.success : request.failure).flatMap((operation) =>
-    operation.requestTxn ? chosen(before, operation.requestTxn) : [operation],
+    operation.requestTxn ? chooseOperations(before, operation.requestTxn) : [operation],
   );
 }
 
-function holds(before: readonly KeyValue[], compare: Compare): boolean {
-  const found = before.filter(({ key }) => isIn(compare, key));
+function evaluateCompare(before: readonly KeyValue[], compare: Compare): boolean {
+  const matches = before.filter(({ key }) => isIn(compare, key));
   const targets = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
   const target = targets[compare.target] ?? 'version';
-  if (found.length === 0 && target === 'value') return false;
-  const none = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };
-  return (found.length === 0 ? [none] : found).every((kv) => {
-    const [is, wanted] = [kv[target], compare[target]];
-    return [is === wanted, is > wanted, is < wanted, is !== wanted][compare.result];
+  if (matches.length === 0 && target === 'value') return false;
+  const missingKey = { version: 0, createRevision: 0, modRevision: 0, value: '', lease: 0n };
+  return (matches.length === 0 ? [missingKey] : matches).every((kv) => {
+    const [actual, expected] = [kv[target], compare[target]];
+    return [actual === expected, actual > expected, actual < expected, actual !== expected][
+      compare.result
+    ];
   });
 }
 
-function sure<T>(answer: T | string): T {
-  if (typeof answer === 'string') throw new Error(`${answer} after validation passed`);
-  return answer;
+function unwrap<T>(response: T | string): T {
+  if (typeof response === 'string') throw new Error(`${response} after validation passed`);
+  return response;
 }

@@ -9,8 +9,8 @@ import { Version } from '../keyspace/version.js';
  */
 export function countVisits(onVisit: () => void): () => void {
   const { prototype } = Version;
-  const before = Object.getOwnPropertyDescriptors(prototype);
-  const isLiving = before.living.get as (this: Version) => Version | undefined;
+  const originals = Object.getOwnPropertyDescriptors(prototype);
+  const getLive = originals.living.get as (this: Version) => Version | undefined;
   const forgetPrevious: (this: Version) => void = Reflect.get(prototype, 'forgetPrevious');
   let last: Version | undefined;
   const visit = (version: Version): void => {
@@ -19,14 +19,14 @@ export function countVisits(onVisit: () => void): () => void {
     onVisit();
   };
   Object.defineProperty(prototype, 'live', {
-    ...before.living,
+    ...originals.living,
     get(this: Version) {
       visit(this);
-      return isLiving.call(this);
+      return getLive.call(this);
     },
   });
   Object.defineProperty(prototype, 'forgetPrevious', {
-    ...before.forgetPrevious,
+    ...originals.forgetPrevious,
     value(this: Version) {
       visit(this);
       forgetPrevious.call(this);
@@ -34,8 +34,8 @@ export function countVisits(onVisit: () => void): () => void {
   });
   return () => {
     Object.defineProperties(prototype, {
-      living: before.living,
-      forgetPrevious: before.forgetPrevious,
+      living: originals.living,
+      forgetPrevious: originals.forgetPrevious,
     });
   };
 }

@@ -5,7 +5,7 @@ import type { Event } from '../requests/requests.js';
 import type { WatchFilter } from './watch-filter.js';
 import { eventOf, wants } from './watch-filter.js';
 
-export type HistoryPart = {
+export type HistoryBatch = {
   readonly events: readonly Event[];
   /** All revisions before this one have been scanned. */
   readonly nextRevision: number;
@@ -20,13 +20,13 @@ export function* readHistory(
   filter: WatchFilter,
   fromRevision: number,
   maxBytes: number,
-  pace: Pace,
-): Parts<HistoryPart> {
+  budget: Pace,
+): Parts<HistoryBatch> {
   const events: Event[] = [];
   let work = 0;
   let revision = fromRevision;
-  for (let place = keyspace.log.find(fromRevision); ; place += 1) {
-    const version = keyspace.log.at(place);
+  for (let position = keyspace.log.find(fromRevision); ; position += 1) {
+    const version = keyspace.log.at(position);
     if (version === undefined) return { events, nextRevision: keyspace.revision + 1 };
     if (version.modRevision !== revision && work >= maxBytes) {
       return { events, nextRevision: version.modRevision };
@@ -37,6 +37,6 @@ export function* readHistory(
       events.push(event);
       work += version.bytes + (event.prevKv?.value.length ?? 0);
     } else work += bytesPerSkip;
-    if (pace.step()) yield;
+    if (budget.step()) yield;
   }
 }

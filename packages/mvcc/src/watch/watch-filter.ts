@@ -45,12 +45,12 @@ export function eventOf(keyspace: Keyspace, version: Version, prevKv: boolean): 
   return {
     type: version.version === 0 ? 1 : 0,
     kv: version,
-    prevKv: prevKv ? versionBefore(keyspace, version) : undefined,
+    prevKv: prevKv ? findPrevKv(keyspace, version) : undefined,
   };
 }
 
 /** Returns the key's version from before the whole revision, if that is still readable. */
-function versionBefore(keyspace: Keyspace, version: Version): Version | undefined {
+function findPrevKv(keyspace: Keyspace, version: Version): Version | undefined {
   const revision = version.modRevision - 1;
   if (version.createRevision === version.modRevision || revision < keyspace.compactRevision) {
     return undefined;

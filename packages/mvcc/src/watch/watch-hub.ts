@@ -52,7 +52,7 @@ export interface Watcher {
   close(): void;
 }
 
-type Member = {
+type WatcherState = {
   readonly filter: WatchFilter;
   readonly listener: WatchListener;
   state: 'live' | 'behind' | 'closed';
@@ -62,83 +62,89 @@ type Member = {
   toldRevision: number;
 };
 
-type Group = { readonly filter: WatchFilter; readonly members: Set<Member> };
+type Group = { readonly filter: WatchFilter; readonly members: Set<WatcherState> };
 
 export class WatchHub {
   #keyspace: Keyspace;
   /** The log position up to which live watchers have been notified. */
-  #toldPlace: number;
+  #notifiedPosition: number;
   /** The revision currently being delivered, or 0 if there is none. */
-  #telling = 0;
+  #notifyingRevision = 0;
   readonly #groups = new Map<string, Group>();
   readonly #keyGroups = new Map<string, Set<Group>>();
   readonly #rangeGroups = new Set<Group>();
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
-    this.#toldPlace = keyspace.log.end;
+    this.#notifiedPosition = keyspace.log.end;
   }
 
   watch(options: WatchOptions, listener: WatchListener): Watcher {
     const next = this.#keyspace.revision + 1;
     const nextRevision = options.startRevision === 0 ? next : options.startRevision;
     const filter = filterOf(options);
-    const member: Member = { filter, listener, state: 'behind', nextRevision, toldRevision: 0 };
-    if (nextRevision >= next) this.#join(member);
-    const nextOf = (): number => this.#nextRevisionOf(member);
+    const watcher: WatcherState = {
+      filter,
+      listener,
+      state: 'behind',
+      nextRevision,
+      toldRevision: 0,
+    };
+    if (nextRevision >= next) this.#join(watcher);
+    const getNextRevision = (): number => this.#nextRevisionOf(watcher);
     return {
       get nextRevision() {
-        return nextOf();
+        return getNextRevision();
       },
       get isBehind() {
-        return member.state === 'behind';
+        return watcher.state === 'behind';
       },
-      pause: () => this.#leave(member, 'behind'),
-      read: (maxBytes) => finished(this.#read(member, maxBytes, stepsMaxByDefault)),
+      pause: () => this.#leave(watcher, 'behind'),
+      read: (maxBytes) => finished(this.#read(watcher, maxBytes, stepsMaxByDefault)),
       readInParts: (maxBytes, stepsMax = stepsMaxByDefault) =>
-        this.#read(member, maxBytes, stepsMax),
-      close: () => this.#leave(member, 'closed'),
+        this.#read(watcher, maxBytes, stepsMax),
+      close: () => this.#leave(watcher, 'closed'),
     };
   }
 
   /** Notifies watchers of the single revision written since the last call. */
   tell(): void {
     const { log, revision } = this.#keyspace;
-    const from = this.#toldPlace;
-    this.#toldPlace = log.end;
+    const from = this.#notifiedPosition;
+    this.#notifiedPosition = log.end;
     if (this.#groups.size === 0 || from === log.end) return;
-    this.#telling = revision;
-    const isLarge = log.end - from > changesMax;
-    const changes = isLarge ? this.#changesOfWatchedKeys(revision) : this.#changesBehind(from);
-    const news = new News(this.#keyspace, changes);
-    if (isLarge) this.#leaveToRead(revision);
-    for (const [group, versions] of this.#wanted(changes)) {
-      const events = news.of(versions, group.filter.prevKv);
-      for (const member of group.members) {
-        if (member.nextRevision > revision || member.toldRevision === revision) continue;
-        member.toldRevision = revision;
-        member.listener.onEvents(events, revision);
+    this.#notifyingRevision = revision;
+    const isLarge = log.end - from > largeRevisionThreshold;
+    const changes = isLarge ? this.#changesOfWatchedKeys(revision) : this.#changesSince(from);
+    const revisionEvents = new RevisionEvents(this.#keyspace, changes);
+    if (isLarge) this.#markRangeWatchersLagging(revision);
+    for (const [group, versions] of this.#matchGroups(changes)) {
+      const events = revisionEvents.of(versions, group.filter.prevKv);
+      for (const watcher of group.members) {
+        if (watcher.nextRevision > revision || watcher.toldRevision === revision) continue;
+        watcher.toldRevision = revision;
+        watcher.listener.onEvents(events, revision);
       }
     }
-    this.#telling = 0;
+    this.#notifyingRevision = 0;
   }
 
-  #changesBehind(from: number): Version[] {
+  #changesSince(from: number): Version[] {
     const { log } = this.#keyspace;
     const changes: Version[] = [];
-    for (let place = from; place < log.end; place += 1) {
-      const version = log.at(place);
+    for (let position = from; position < log.end; position += 1) {
+      const version = log.at(position);
       if (version !== undefined) changes.push(version);
     }
     return changes;
   }
 
   /** Makes range watchers read a large revision from the log, because matching it at once would take too long. */
-  #leaveToRead(revision: number): void {
-    const members = [...this.#rangeGroups].flatMap((group) => [...group.members]);
-    const reading = members.filter(({ nextRevision }) => nextRevision <= revision);
-    for (const member of reading) this.#leave(member, 'behind');
-    for (const member of reading) if (member.state === 'behind') member.listener.onBehind();
+  #markRangeWatchersLagging(revision: number): void {
+    const watchers = [...this.#rangeGroups].flatMap((group) => [...group.members]);
+    const affected = watchers.filter(({ nextRevision }) => nextRevision <= revision);
+    for (const watcher of affected) this.#leave(watcher, 'behind');
+    for (const watcher of affected) if (watcher.state === 'behind') watcher.listener.onBehind();
   }
 
   /** Returns a revision's changes to individually watched keys, in write order for each key. */
@@ -153,77 +159,79 @@ export class WatchHub {
 
   /** Switches to a restored keyspace. Each watcher continues from its own next revision. */
   adopt(keyspace: Keyspace): void {
-    const members = [...this.#groups.values()].flatMap((group) => [...group.members]);
+    const watchers = [...this.#groups.values()].flatMap((group) => [...group.members]);
     // Leave the groups first, so that each next revision is computed from the old keyspace.
-    for (const member of members) this.#leave(member, 'behind');
+    for (const watcher of watchers) this.#leave(watcher, 'behind');
     this.#keyspace = keyspace;
-    this.#toldPlace = keyspace.log.end;
-    const isBehind = ({ nextRevision }: Member): boolean => nextRevision <= keyspace.revision;
-    for (const member of members) if (!isBehind(member)) this.#join(member);
-    for (const member of members) {
-      if (member.state === 'behind' && isBehind(member)) member.listener.onBehind();
+    this.#notifiedPosition = keyspace.log.end;
+    const isBehind = ({ nextRevision }: WatcherState): boolean => nextRevision <= keyspace.revision;
+    for (const watcher of watchers) if (!isBehind(watcher)) this.#join(watcher);
+    for (const watcher of watchers) {
+      if (watcher.state === 'behind' && isBehind(watcher)) watcher.listener.onBehind();
     }
   }
 
-  *#read(member: Member, maxBytes: number, stepsMax: number): Parts<WatchReading> {
+  *#read(watcher: WatcherState, maxBytes: number, stepsMax: number): Parts<WatchReading> {
     const keyspace = this.#keyspace;
     const { compactRevision } = keyspace;
-    if (member.state !== 'behind') {
-      return { kind: 'events', events: [], isLive: member.state === 'live' };
+    if (watcher.state !== 'behind') {
+      return { kind: 'events', events: [], isLive: watcher.state === 'live' };
     }
-    if (member.nextRevision < Math.max(compactRevision, 0)) {
-      member.state = 'closed';
+    if (watcher.nextRevision < Math.max(compactRevision, 0)) {
+      watcher.state = 'closed';
       return { kind: 'compacted', compactRevision };
     }
-    const { filter, nextRevision } = member;
-    const reading = readHistory(keyspace, filter, nextRevision, maxBytes, new Pace(stepsMax));
-    const part = yield* holdingCompaction(keyspace, reading);
-    if (hasClosed(member)) return { kind: 'events', events: [], isLive: false };
-    member.nextRevision = Math.max(member.nextRevision, part.nextRevision);
+    const { filter, nextRevision } = watcher;
+    const task = readHistory(keyspace, filter, nextRevision, maxBytes, new Pace(stepsMax));
+    const batch = yield* holdingCompaction(keyspace, task);
+    if (isClosed(watcher)) return { kind: 'events', events: [], isLive: false };
+    watcher.nextRevision = Math.max(watcher.nextRevision, batch.nextRevision);
     // A snapshot may have been restored during the read, adding later revisions.
-    const isLive = member.nextRevision > this.#keyspace.revision;
-    if (isLive) this.#join(member);
-    return { kind: 'events', events: part.events, isLive };
+    const isLive = watcher.nextRevision > this.#keyspace.revision;
+    if (isLive) this.#join(watcher);
+    return { kind: 'events', events: batch.events, isLive };
   }
 
   /** A live watcher that has not yet received the revision being delivered still needs that revision. */
-  #nextRevisionOf(member: Member): number {
-    if (member.state !== 'live') return member.nextRevision;
-    const isToCome = this.#telling !== 0 && member.toldRevision !== this.#telling;
-    const next = isToCome ? this.#telling : this.#keyspace.revision + 1;
-    return Math.max(member.nextRevision, next);
+  #nextRevisionOf(watcher: WatcherState): number {
+    if (watcher.state !== 'live') return watcher.nextRevision;
+    const isPending =
+      this.#notifyingRevision !== 0 && watcher.toldRevision !== this.#notifyingRevision;
+    const next = isPending ? this.#notifyingRevision : this.#keyspace.revision + 1;
+    return Math.max(watcher.nextRevision, next);
   }
 
   /** Maps each group to the changes that match its filter, omitting groups with no match. */
-  #wanted(changes: readonly Version[]): Map<Group, Version[]> {
-    const wanted = new Map<Group, Version[]>();
+  #matchGroups(changes: readonly Version[]): Map<Group, Version[]> {
+    const matches = new Map<Group, Version[]>();
     for (const version of changes) {
-      for (const group of this.#keyGroups.get(version.key) ?? []) add(wanted, group, version);
-      for (const group of this.#rangeGroups) add(wanted, group, version);
+      for (const group of this.#keyGroups.get(version.key) ?? [])
+        addIfMatching(matches, group, version);
+      for (const group of this.#rangeGroups) addIfMatching(matches, group, version);
     }
-    return wanted;
+    return matches;
   }
 
-  #join(member: Member): void {
-    const { filter } = member;
-    member.state = 'live';
+  #join(watcher: WatcherState): void {
+    const { filter } = watcher;
+    watcher.state = 'live';
     let group = this.#groups.get(filter.name);
     if (group === undefined) {
       group = { filter, members: new Set() };
       this.#groups.set(filter.name, group);
-      if (filter.isSingleKey) this.#groupsOf(filter.range.from).add(group);
+      if (filter.isSingleKey) this.#groupsForKey(filter.range.from).add(group);
       else this.#rangeGroups.add(group);
     }
-    group.members.add(member);
+    group.members.add(watcher);
   }
 
-  #leave(member: Member, state: 'behind' | 'closed'): void {
-    if (member.state === 'closed') return;
-    const { filter } = member;
-    member.nextRevision = this.#nextRevisionOf(member);
-    member.state = state;
+  #leave(watcher: WatcherState, state: 'behind' | 'closed'): void {
+    if (watcher.state === 'closed') return;
+    const { filter } = watcher;
+    watcher.nextRevision = this.#nextRevisionOf(watcher);
+    watcher.state = state;
     const group = this.#groups.get(filter.name);
-    if (group?.members.delete(member) !== true || group.members.size > 0) return;
+    if (group?.members.delete(watcher) !== true || group.members.size > 0) return;
     this.#groups.delete(filter.name);
     this.#rangeGroups.delete(group);
     const siblings = this.#keyGroups.get(filter.range.from);
@@ -231,7 +239,7 @@ export class WatchHub {
     if (siblings?.size === 0) this.#keyGroups.delete(filter.range.from);
   }
 
-  #groupsOf(key: string): Set<Group> {
+  #groupsForKey(key: string): Set<Group> {
     const groups = this.#keyGroups.get(key) ?? new Set();
     this.#keyGroups.set(key, groups);
     return groups;
@@ -239,25 +247,25 @@ export class WatchHub {
 }
 
 /** A revision with more changes than this is large. Matching this many takes a few milliseconds. */
-const changesMax = 5000;
+const largeRevisionThreshold = 5000;
 
 /** Rechecks the state after a yield, during which the watcher may have been closed. */
-function hasClosed({ state }: Member): boolean {
+function isClosed({ state }: WatcherState): boolean {
   return state === 'closed';
 }
 
-function add(wanted: Map<Group, Version[]>, group: Group, version: Version): void {
+function addIfMatching(matches: Map<Group, Version[]>, group: Group, version: Version): void {
   if (!wants(group.filter, version)) return;
-  const versions = wanted.get(group);
-  if (versions === undefined) wanted.set(group, [version]);
+  const versions = matches.get(group);
+  if (versions === undefined) matches.set(group, [version]);
   else versions.push(version);
 }
 
 /** Builds the events of one revision. Groups that match all of its changes share one array. */
-class News {
+class RevisionEvents {
   readonly #keyspace: Keyspace;
   readonly #changes: readonly Version[];
-  readonly #all = new Map<boolean, readonly Event[]>();
+  readonly #sharedEvents = new Map<boolean, readonly Event[]>();
 
   constructor(keyspace: Keyspace, changes: readonly Version[]) {
     this.#keyspace = keyspace;
@@ -265,11 +273,11 @@ class News {
   }
 
   of(versions: readonly Version[], prevKv: boolean): readonly Event[] {
-    const isAll = versions.length === this.#changes.length;
-    const known = isAll ? this.#all.get(prevKv) : undefined;
-    if (known !== undefined) return known;
+    const matchesAll = versions.length === this.#changes.length;
+    const cached = matchesAll ? this.#sharedEvents.get(prevKv) : undefined;
+    if (cached !== undefined) return cached;
     const events = versions.map((version) => eventOf(this.#keyspace, version, prevKv));
-    if (isAll) this.#all.set(prevKv, events);
+    if (matchesAll) this.#sharedEvents.set(prevKv, events);
     return events;
   }
 }

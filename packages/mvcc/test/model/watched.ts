@@ -11,21 +11,21 @@ export class Watched {
   readonly #options: WatchOptions;
   readonly #watcher: Watcher;
   /** All events before this revision have been delivered. */
-  #next: number;
-  #isOver = false;
+  #nextRevision: number;
+  #isClosed = false;
 
   /** `onDelivered` may pause watchers, as a server does when its socket is full. */
-  constructor(store: MvccStore, model: NaiveStore, options: WatchOptions, onTold: () => void) {
+  constructor(store: MvccStore, model: NaiveStore, options: WatchOptions, onDelivered: () => void) {
     this.#store = store;
     this.#model = model;
     this.#options = options;
-    this.#next = options.startRevision || store.revision + 1;
+    this.#nextRevision = options.startRevision || store.revision + 1;
     this.#watcher = store.watch(options, {
       onEvents: (events, revision) => {
         expect(this.#watcher.isBehind).toBe(false);
         expect(events).not.toEqual([]);
-        this.#take(events, revision);
-        onTold();
+        this.#checkDelivery(events, revision);
+        onDelivered();
       },
       onBehind: () => expect(this.#watcher.isBehind).toBe(true),
     });
@@ -37,39 +37,44 @@ export class Watched {
 
   close(): void {
     this.#watcher.close();
-    this.#isOver = true;
+    this.#isClosed = true;
   }
 
   read(maxBytes: number): void {
-    if (this.#isOver) return;
-    const isGone = this.#next < this.#store.compactRevision;
+    if (this.#isClosed) return;
+    const isCompacted = this.#nextRevision < this.#store.compactRevision;
     const { isBehind } = this.#watcher;
-    const reading = this.#watcher.read(maxBytes);
-    if (reading.kind === 'compacted') {
-      expect(isGone).toBe(true);
-      expect(reading.compactRevision).toBe(this.#store.compactRevision);
-      this.#isOver = true;
+    const result = this.#watcher.read(maxBytes);
+    if (result.kind === 'compacted') {
+      expect(isCompacted).toBe(true);
+      expect(result.compactRevision).toBe(this.#store.compactRevision);
+      this.#isClosed = true;
       return;
     }
-    expect(reading.isLive).toBe(!this.#watcher.isBehind);
-    if (isBehind) this.#take(reading.events, this.#watcher.nextRevision - 1);
-    else expect(reading.events).toEqual([]);
+    expect(result.isLive).toBe(!this.#watcher.isBehind);
+    if (isBehind) this.#checkDelivery(result.events, this.#watcher.nextRevision - 1);
+    else expect(result.events).toEqual([]);
   }
 
   /** Catches up, then checks that no event was missed. */
   finish(): void {
-    while (!this.#isOver && this.#watcher.isBehind) this.read(200);
-    if (this.#isOver) return;
-    expect(this.#watcher.nextRevision).toBe(Math.max(this.#next, this.#store.revision + 1));
-    expect(this.#expected(this.#store.revision)).toEqual([]);
+    while (!this.#isClosed && this.#watcher.isBehind) this.read(200);
+    if (this.#isClosed) return;
+    expect(this.#watcher.nextRevision).toBe(Math.max(this.#nextRevision, this.#store.revision + 1));
+    expect(this.#expectedEvents(this.#store.revision)).toEqual([]);
   }
 
-  #take(events: readonly Event[], upTo: number): void {
-    expect(events).toEqual(this.#expected(upTo));
-    this.#next = Math.max(this.#next, upTo + 1);
+  #checkDelivery(events: readonly Event[], lastRevision: number): void {
+    expect(events).toEqual(this.#expectedEvents(lastRevision));
+    this.#nextRevision = Math.max(this.#nextRevision, lastRevision + 1);
   }
 
-  #expected(upTo: number): Event[] {
-    return this.#model.events(this.#options, this.#next, upTo, this.#store.compactRevision);
+  #expectedEvents(lastRevision: number): Event[] {
+    return this.#model.events(
+      this.#options,
+      this.#nextRevision,
+      lastRevision,
+      this.#store.compactRevision,
+    );
   }
 }

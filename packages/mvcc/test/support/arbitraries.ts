@@ -7,12 +7,19 @@ export const key = fc.constantFrom(...keys);
 export const rangeEnd = fc.constantFrom('', '', '\0', 'b', 'c', 'd', 'ab', '\u00ff');
 export const value = fc.constantFrom('', 'x', 'y', '\u00ff\0');
 export const lease = fc.constantFrom(0n, 0n, 0n, 7n, -8n, 9n);
-const rarely = (): fc.Arbitrary<boolean> => fc.integer({ min: 0, max: 7 }).map((n) => n === 7);
-const seldomAbove0 = (max: number): fc.Arbitrary<number> =>
+const rarelyTrue = (): fc.Arbitrary<boolean> => fc.integer({ min: 0, max: 7 }).map((n) => n === 7);
+const usuallyZero = (max: number): fc.Arbitrary<number> =>
   fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: fc.nat({ max }) });
 
 export const put = fc
-  .record({ key, value, lease, prevKv: fc.boolean(), ignoreValue: rarely(), ignoreLease: rarely() })
+  .record({
+    key,
+    value,
+    lease,
+    prevKv: fc.boolean(),
+    ignoreValue: rarelyTrue(),
+    ignoreLease: rarelyTrue(),
+  })
   .map((request) => ({
     ...request,
     value: request.ignoreValue ? '' : request.value,
@@ -24,17 +31,17 @@ export const deleteRange = fc.record({ key, rangeEnd, prevKv: fc.boolean() });
 export const range = fc.record({
   key,
   rangeEnd,
-  limit: seldomAbove0(4),
-  revision: seldomAbove0(24),
+  limit: usuallyZero(4),
+  revision: usuallyZero(24),
   sortOrder: fc.nat({ max: 2 }),
   sortTarget: fc.nat({ max: 4 }),
   serializable: fc.boolean(),
-  keysOnly: rarely(),
-  countOnly: rarely(),
-  minModRevision: seldomAbove0(20),
-  maxModRevision: seldomAbove0(20),
-  minCreateRevision: seldomAbove0(20),
-  maxCreateRevision: seldomAbove0(20),
+  keysOnly: rarelyTrue(),
+  countOnly: rarelyTrue(),
+  minModRevision: usuallyZero(20),
+  maxModRevision: usuallyZero(20),
+  minCreateRevision: usuallyZero(20),
+  maxCreateRevision: usuallyZero(20),
 });
 
 const compare: fc.Arbitrary<Compare> = fc.record({
@@ -55,19 +62,24 @@ const readBranch = (depth: number): fc.Arbitrary<RequestOp[]> =>
       { weight: 4, arbitrary: range.map((requestRange) => ({ requestRange })) },
       ...(depth === 0
         ? []
-        : [{ weight: 1, arbitrary: readTxnOf(depth - 1).map((requestTxn) => ({ requestTxn })) }]),
+        : [
+            {
+              weight: 1,
+              arbitrary: readTxnWithDepth(depth - 1).map((requestTxn) => ({ requestTxn })),
+            },
+          ]),
     ),
     { maxLength: 3 },
   );
 
-const readTxnOf = (depth: number): fc.Arbitrary<TxnRequest> =>
+const readTxnWithDepth = (depth: number): fc.Arbitrary<TxnRequest> =>
   fc.record({
     compare: fc.array(compare, { maxLength: 2 }),
     success: readBranch(depth),
     failure: readBranch(depth),
   });
 
-export const readTxn = readTxnOf(2);
+export const readTxn = readTxnWithDepth(2);
 
 const branch = (depth: number): fc.Arbitrary<RequestOp[]> =>
   fc.array(
@@ -80,32 +92,34 @@ const branch = (depth: number): fc.Arbitrary<RequestOp[]> =>
       },
       ...(depth === 0
         ? []
-        : [{ weight: 2, arbitrary: txnOf(depth - 1).map((requestTxn) => ({ requestTxn })) }]),
+        : [
+            { weight: 2, arbitrary: txnWithDepth(depth - 1).map((requestTxn) => ({ requestTxn })) },
+          ]),
     ),
     { maxLength: 3 },
   );
 
-const txnOf = (depth: number): fc.Arbitrary<TxnRequest> =>
+const txnWithDepth = (depth: number): fc.Arbitrary<TxnRequest> =>
   fc.record({
     compare: fc.array(compare, { maxLength: 2 }),
     success: branch(depth),
     failure: branch(depth),
   });
 
-export const txn = txnOf(2);
+export const txn = txnWithDepth(2);
 
-const ofOneKey = <Request>(request: Request): Request => ({ ...request, rangeEnd: '' });
+const toSingleKey = <Request>(request: Request): Request => ({ ...request, rangeEnd: '' });
 const shortBranch: fc.Arbitrary<RequestOp[]> = fc.array(
   fc.oneof(
     put.map((requestPut) => ({ requestPut })),
-    range.map((request) => ({ requestRange: ofOneKey(request) })),
+    range.map((request) => ({ requestRange: toSingleKey(request) })),
   ),
   { maxLength: 3 },
 );
 
 /** Transactions that take the store's fast path. */
 export const shortTxn: fc.Arbitrary<TxnRequest> = fc.record({
-  compare: fc.array(compare.map(ofOneKey), { maxLength: 2 }),
+  compare: fc.array(compare.map(toSingleKey), { maxLength: 2 }),
   success: shortBranch,
   failure: shortBranch,
 });
@@ -113,7 +127,7 @@ export const shortTxn: fc.Arbitrary<TxnRequest> = fc.record({
 export const watch = fc.record({
   key: fc.oneof(key, fc.constant('')),
   rangeEnd: fc.constantFrom('', '\0', 'c', 'd'),
-  startRevision: seldomAbove0(20),
+  startRevision: usuallyZero(20),
   filters: fc.constantFrom([], [], [], [0], [1]),
   prevKv: fc.boolean(),
 });
@@ -121,12 +135,17 @@ export const watch = fc.record({
 /** Puts enough adjacent keys for a bulk deletion, which happens in the same transaction or a later one. */
 export const neighbours: fc.Arbitrary<TxnRequest> = fc
   .record({ key, value, isDeleted: fc.boolean() })
-  .map((one) => {
-    const all = { requestDeleteRange: { key: '\0', rangeEnd: '\0', prevKv: false } };
+  .map((params) => {
+    const deleteAll = { requestDeleteRange: { key: '\0', rangeEnd: '\0', prevKv: false } };
     const puts = Array.from({ length: 40 }, (_, i) => {
-      const requestPut = { key: `${one.key}${i}`, value: one.value, lease: 0n, prevKv: false };
+      const requestPut = {
+        key: `${params.key}${i}`,
+        value: params.value,
+        lease: 0n,
+        prevKv: false,
+      };
       return { requestPut: { ...requestPut, ignoreValue: false, ignoreLease: false } };
     });
-    const success = [all, ...puts, ...(one.isDeleted ? [all] : [])];
+    const success = [deleteAll, ...puts, ...(params.isDeleted ? [deleteAll] : [])];
     return { compare: [], success, failure: [] };
   });

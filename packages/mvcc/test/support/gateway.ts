@@ -13,10 +13,10 @@ export const etcd = '/usr/bin/etcd';
 /** Starts etcd with an empty data directory and returns the URL of its gateway. */
 export async function startEtcd(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-mvcc-'));
-  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
-  const args = ['--data-dir', dir, '--initial-cluster', `default=${peer}`];
-  args.push('--listen-client-urls', client!, '--advertise-client-urls', client!);
-  args.push('--listen-peer-urls', peer!, '--initial-advertise-peer-urls', peer!);
+  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const args = ['--data-dir', dir, '--initial-cluster', `default=${peerUrl}`];
+  args.push('--listen-client-urls', clientUrl!, '--advertise-client-urls', clientUrl!);
+  args.push('--listen-peer-urls', peerUrl!, '--initial-advertise-peer-urls', peerUrl!);
   const child = spawn(etcd, args, { stdio: 'ignore', env: {} });
   onTestFinished(async () => {
     const exited = child.exitCode === null ? once(child, 'exit') : undefined;
@@ -24,20 +24,20 @@ export async function startEtcd(): Promise<string> {
     await exited;
     rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
   });
-  await poll(() => ask(`${client}/v3`, 'kv/range', { key: 'YQ==' }).catch(() => undefined), {
+  await poll(() => ask(`${clientUrl}/v3`, 'kv/range', { key: 'YQ==' }).catch(() => undefined), {
     clock: systemClock,
     what: 'etcd to respond',
     timeoutMs: 40_000,
     intervalMaxMs: 100,
   });
-  return `${client}/v3`;
+  return `${clientUrl}/v3`;
 }
 
 /** Returns the response without server-specific fields, or the error message. */
 export async function ask(url: string, path: string, request: unknown): Promise<unknown> {
-  const answer = await fetch(`${url}/${path}`, { method: 'POST', body: JSON.stringify(request) });
-  const json = (await answer.json()) as { error?: string };
-  return answer.ok ? withoutSender(json) : (json.error ?? `status ${answer.status}`);
+  const response = await fetch(`${url}/${path}`, { method: 'POST', body: JSON.stringify(request) });
+  const json = (await response.json()) as { error?: string };
+  return response.ok ? stripServerFields(json) : (json.error ?? `status ${response.status}`);
 }
 
 /**
@@ -47,19 +47,20 @@ export async function ask(url: string, path: string, request: unknown): Promise<
 export const requestJson = (request: object): unknown => toWire(request, Number);
 
 /** Converts one of the store's responses to the form that the gateway would return. */
-export const answerJson = (answer: object): unknown => withoutSender(toWire(answer, String));
+export const answerJson = (response: object): unknown =>
+  stripServerFields(toWire(response, String));
 
-function toWire(value: unknown, integer: (number: number) => unknown): unknown {
+function toWire(value: unknown, encodeInteger: (number: number) => unknown): unknown {
   if (typeof value === 'string') return Buffer.from(value, 'latin1').toString('base64');
   if (typeof value === 'bigint') return String(value);
-  if (typeof value === 'number') return integer(value);
+  if (typeof value === 'number') return encodeInteger(value);
   if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((one) => toWire(one, integer));
+  if (Array.isArray(value)) return value.map((item) => toWire(item, encodeInteger));
   const fields = Object.entries(value).filter(([, field]) => !isZero(field));
   return Object.fromEntries(
     fields.map(([name, field]) => [
       name.replace(/[A-Z]/gu, (letter) => `_${letter.toLowerCase()}`),
-      toWire(field, integer),
+      toWire(field, encodeInteger),
     ]),
   );
 }
@@ -68,29 +69,29 @@ function toWire(value: unknown, integer: (number: number) => unknown): unknown {
 export async function readStream(
   url: string,
   request: object,
-  take: (result: { events?: unknown[] }) => 'more' | 'done',
+  onResult: (result: { events?: unknown[] }) => 'more' | 'done',
 ): Promise<void> {
   const body = JSON.stringify(requestJson(request));
-  const answer = await fetch(url, { method: 'POST', body });
+  const response = await fetch(url, { method: 'POST', body });
   let text = '';
-  for await (const chunk of answer.body!) {
+  for await (const chunk of response.body!) {
     text += Buffer.from(chunk as Uint8Array).toString('latin1');
     const lines = text.split('\n');
     text = lines.pop() ?? '';
     for (const line of lines) {
       const { result } = JSON.parse(line) as { result: { events?: unknown[] } };
       // Returning from the loop cancels the stream.
-      if (take(result) === 'done') return;
+      if (onResult(result) === 'done') return;
     }
   }
 }
 
 /** Removes member IDs, terms and empty headers, which do not depend on the store. */
-function withoutSender(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutSender);
+function stripServerFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(stripServerFields);
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value).flatMap(([name, field]): [string, unknown][] => {
-    if (name !== 'header') return [[name, withoutSender(field)]];
+    if (name !== 'header') return [[name, stripServerFields(field)]];
     const { revision } = field as { revision?: string };
     return revision === undefined ? [] : [[name, { revision }]];
   });

@@ -7,26 +7,26 @@ import type {
   TxnRequest,
 } from '@corral/mvcc';
 
-export const put = (key: string, value = '', more: Partial<PutRequest> = {}): PutRequest => ({
+export const put = (key: string, value = '', overrides: Partial<PutRequest> = {}): PutRequest => ({
   key,
   value,
   lease: 0n,
   prevKv: false,
   ignoreValue: false,
   ignoreLease: false,
-  ...more,
+  ...overrides,
 });
 
 export const deleteRange = (
   key: string,
   rangeEnd = '',
-  more: Partial<DeleteRangeRequest> = {},
-): DeleteRangeRequest => ({ key, rangeEnd, prevKv: false, ...more });
+  overrides: Partial<DeleteRangeRequest> = {},
+): DeleteRangeRequest => ({ key, rangeEnd, prevKv: false, ...overrides });
 
 export const range = (
   key: string,
   rangeEnd = '',
-  more: Partial<RangeRequest> = {},
+  overrides: Partial<RangeRequest> = {},
 ): RangeRequest => ({
   key,
   rangeEnd,
@@ -41,10 +41,10 @@ export const range = (
   maxModRevision: 0,
   minCreateRevision: 0,
   maxCreateRevision: 0,
-  ...more,
+  ...overrides,
 });
 
-export const compare = (key: string, more: Partial<Compare> = {}): Compare => ({
+export const compare = (key: string, overrides: Partial<Compare> = {}): Compare => ({
   key,
   rangeEnd: '',
   result: 0,
@@ -54,12 +54,12 @@ export const compare = (key: string, more: Partial<Compare> = {}): Compare => ({
   modRevision: 0,
   value: '',
   lease: 0n,
-  ...more,
+  ...overrides,
 });
 
-export const txn = (more: Partial<TxnRequest>): TxnRequest => ({
+export const txn = (overrides: Partial<TxnRequest>): TxnRequest => ({
   compare: [],
   success: [],
   failure: [],
-  ...more,
+  ...overrides,
 });

@@ -1,19 +1,19 @@
 // A watcher that records its notifications.
 import type { Event, MvccStore, WatchOptions, Watcher } from '@corral/mvcc';
 
-export type Told = {
+export type RecordedWatch = {
   readonly watcher: Watcher;
   readonly batches: (readonly Event[])[];
   /** One line per notification, such as "5: put a=x, delete b". */
   readonly lines: string[];
 };
 
-export function watch(store: MvccStore, options: Partial<WatchOptions>): Told {
+export function watch(store: MvccStore, options: Partial<WatchOptions>): RecordedWatch {
   const batches: (readonly Event[])[] = [];
   const lines: string[] = [];
-  const all = { key: '', rangeEnd: '\0', startRevision: 0, filters: [], prevKv: false };
+  const defaults = { key: '', rangeEnd: '\0', startRevision: 0, filters: [], prevKv: false };
   const watcher = store.watch(
-    { ...all, ...options },
+    { ...defaults, ...options },
     {
       onEvents: (events, revision) => {
         batches.push(events);

@@ -15,16 +15,16 @@ export class EventHeap<Event extends Timed> {
     this.#order += 1;
     event.order = this.#order;
     const events = this.#events;
-    let hole = events.length;
+    let index = events.length;
     events.push(event);
-    while (hole > 0) {
-      const above = (hole - 1) >> 1;
-      const parent = events[above];
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1;
+      const parent = events[parentIndex];
       if (parent === undefined || !isBefore(event, parent)) break;
-      events[hole] = parent;
-      hole = above;
+      events[index] = parent;
+      index = parentIndex;
     }
-    events[hole] = event;
+    events[index] = event;
   }
 
   /** Removes and returns the earliest event, unless it is due after `time`. */
@@ -33,27 +33,27 @@ export class EventHeap<Event extends Timed> {
     const first = events[0];
     if (first === undefined || first.at > time) return undefined;
     const last = events.pop();
-    if (last !== undefined && events.length > 0) this.#sink(last);
+    if (last !== undefined && events.length > 0) this.#siftDown(last);
     return first;
   }
 
-  #sink(event: Event): void {
+  #siftDown(event: Event): void {
     const events = this.#events;
-    let hole = 0;
+    let index = 0;
     for (;;) {
-      let below = 2 * hole + 1;
-      let child = events[below];
+      let childIndex = 2 * index + 1;
+      let child = events[childIndex];
       if (child === undefined) break;
-      const other = events[below + 1];
-      if (other !== undefined && isBefore(other, child)) {
-        below += 1;
-        child = other;
+      const sibling = events[childIndex + 1];
+      if (sibling !== undefined && isBefore(sibling, child)) {
+        childIndex += 1;
+        child = sibling;
       }
       if (isBefore(event, child)) break;
-      events[hole] = child;
-      hole = below;
+      events[index] = child;
+      index = childIndex;
     }
-    events[hole] = event;
+    events[index] = event;
   }
 }
 

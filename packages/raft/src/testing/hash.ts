@@ -9,8 +9,8 @@ export function mix(hash: number, value: number): number {
 }
 
 /** Returns the hash of the log up to the given entry, from the hash of the entries before it. */
-export function extend(prefix: number, { index, term, data, change }: Entry): number {
-  const hash = mixBytes(mix(mix(prefix, index), term), data);
+export function extend(prefixHash: number, { index, term, data, change }: Entry): number {
+  const hash = mixBytes(mix(mix(prefixHash, index), term), data);
   if (change === undefined) return hash;
   return mixBytes(mixText(mixText(hash, change.kind), change.node), change.context);
 }

@@ -42,10 +42,10 @@ export type View = {
 /** The prefix hashes of a leader's log during its term. The log only grows. */
 type LeaderLog = { readonly chain: number[]; lastIndex: number };
 
-type Committed = { readonly chain: number; readonly term: number };
+type CommittedEntry = { readonly chain: number; readonly term: number };
 
 export class RaftJudge {
-  readonly committed: Committed[] = [{ chain: 0, term: 0 }];
+  readonly committed: CommittedEntry[] = [{ chain: 0, term: 0 }];
   readonly #verdicts: Verdicts;
   readonly #preVote: boolean;
   readonly #leaders = new Map<number, NodeId>();
@@ -55,11 +55,11 @@ export class RaftJudge {
   readonly #prefixes = new Map<number, number>();
   readonly #votes = new Map<string, NodeId>();
   /** The members that granted a pre-vote, keyed by candidate and term. */
-  readonly #encouraged = new Map<string, Set<NodeId>>();
+  readonly #preVoteGrants = new Map<string, Set<NodeId>>();
   readonly #members = new MembersJudge();
   /** The disks of all members, including stopped ones. */
   readonly #disks = new Map<NodeId, DurableLog>();
-  #lastChange = 0;
+  #lastChangeIndex = 0;
 
   /** `preVote` must match the members' `RaftConfig.preVote`. */
   constructor(verdicts: Verdicts, { preVote = true }: { readonly preVote?: boolean } = {}) {
@@ -75,7 +75,7 @@ export class RaftJudge {
       this.#members.saw({ index: entry.index, chain }, entry);
       this.#members.committed({ index: entry.index, chain });
       this.committed.push({ chain, term: entry.term });
-      this.#prefixes.set(keyOf(entry.index, entry.term), chain);
+      this.#prefixes.set(entryKey(entry.index, entry.term), chain);
     }
   }
 
@@ -99,13 +99,13 @@ export class RaftJudge {
     if (snapshot !== undefined) chain[snapshot.index] = this.committed[snapshot.index]?.chain ?? 0;
     const last = entries.at(-1);
     if (last !== undefined) {
-      const same = this.#prefixes.get(keyOf(last.index, last.term)) === chain[last.index];
-      const rule = 'a restart finds the log as it was';
-      this.#expect(same, rule, () => `${id} has another entry ${last.index}`);
+      const matches = this.#prefixes.get(entryKey(last.index, last.term)) === chain[last.index];
+      const invariant = 'a restart finds the log as it was';
+      this.#expect(matches, invariant, () => `${id} has another entry ${last.index}`);
     }
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
-    const kept = chain[commit] === this.committed[commit]?.chain;
-    this.#expect(kept, 'a restart keeps what is committed', () => `${id}: ${commit}`);
+    const keepsCommitted = chain[commit] === this.committed[commit]?.chain;
+    this.#expect(keepsCommitted, 'a restart keeps what is committed', () => `${id}: ${commit}`);
     const changes = entries.filter((entry) => entry.change !== undefined).map(({ index }) => index);
     return {
       id,
@@ -134,35 +134,39 @@ export class RaftJudge {
     if (commit < view.commit) {
       this.#expect(false, 'the commit index only grows', () => `${id}: ${view.commit}, ${commit}`);
     }
-    const leads = role === 'leader' ? term : undefined;
-    if (leads === view.leads) return;
-    view.leads = leads;
-    if (leads === undefined) return;
-    const known = this.#leaders.get(leads);
-    const first = known === undefined;
-    this.#expect(first, 'election safety', () => `${known} and ${id} lead in term ${leads}`);
-    this.#leaders.set(leads, id);
-    this.#leaderLogs.set(leads, { chain: view.chain.slice(), lastIndex: view.lastIndex });
-    view.crowned = { term: leads, committed: this.committed.length - 1 };
+    const leaderTerm = role === 'leader' ? term : undefined;
+    if (leaderTerm === view.leads) return;
+    view.leads = leaderTerm;
+    if (leaderTerm === undefined) return;
+    const previousLeader = this.#leaders.get(leaderTerm);
+    const isOnlyLeader = previousLeader === undefined;
+    this.#expect(
+      isOnlyLeader,
+      'election safety',
+      () => `${previousLeader} and ${id} lead in term ${leaderTerm}`,
+    );
+    this.#leaders.set(leaderTerm, id);
+    this.#leaderLogs.set(leaderTerm, { chain: view.chain.slice(), lastIndex: view.lastIndex });
+    view.crowned = { term: leaderTerm, committed: this.committed.length - 1 };
     this.#verdicts.count('elections');
-    this.#verdicts.tell(`${id} leads in term ${leads}`);
+    this.#verdicts.tell(`${id} leads in term ${leaderTerm}`);
   }
 
   /** Checks the log entries and the commit index of a Ready. */
   readied(view: View, core: RaftNode, ready: Ready): void {
     this.looked(view, core);
-    if (ready.snapshot !== undefined) this.#installed(view, ready.snapshot.index);
-    for (const entry of ready.entries) this.#appended(view, core, entry);
+    if (ready.snapshot !== undefined) this.#checkSnapshot(view, ready.snapshot.index);
+    for (const entry of ready.entries) this.#checkAppended(view, core, entry);
     if (view.crowned !== undefined) this.#checkCompleteness(view, view.crowned);
-    if (core.commit > view.commit) this.#committedUpTo(view, core);
+    if (core.commit > view.commit) this.#checkCommit(view, core);
     const pending = view.changes.length;
-    const rule = 'one membership change at a time';
+    const invariant = 'one membership change at a time';
     this.#expect(
       pending <= 1,
-      rule,
+      invariant,
       () => `${view.id} holds changes at ${view.changes.join(', ')}`,
     );
-    for (const entry of ready.committed) this.#applied(view, entry);
+    for (const entry of ready.committed) this.#checkApplied(view, entry);
   }
 
   /** Checks that everything an outgoing message promises is already durable. */
@@ -170,34 +174,46 @@ export class RaftJudge {
     const { id, durable } = view;
     const { hardState } = durable;
     const { term } = message;
-    const newer = hardState.term > term;
-    const rule = 'a promise is durable before it is spoken';
+    const hasNewerTerm = hardState.term > term;
+    const invariant = 'a promise is durable before it is spoken';
     if (message.kind === 'voteReply' && message.granted && !message.preVote) {
       const key = `${id} ${term}`;
-      const known = this.#votes.get(key) ?? message.to;
-      const one = known === message.to;
-      this.#expect(one, 'one vote a term', () => `${id} votes for ${known} and ${message.to}`);
+      const previousVote = this.#votes.get(key) ?? message.to;
+      const isSameVote = previousVote === message.to;
+      this.#expect(
+        isSameVote,
+        'one vote a term',
+        () => `${id} votes for ${previousVote} and ${message.to}`,
+      );
       this.#votes.set(key, message.to);
-      const voted = hardState.term === term && hardState.vote === message.to;
-      this.#expect(newer || voted, rule, () => `${id} votes in term ${term}`);
+      const isVoteDurable = hardState.term === term && hardState.vote === message.to;
+      this.#expect(hasNewerTerm || isVoteDurable, invariant, () => `${id} votes in term ${term}`);
     } else if (message.kind === 'voteReply' && message.granted) {
-      this.#encourage(message.to, term, id);
+      this.#recordPreVote(message.to, term, id);
     } else if (message.kind === 'timeoutNow') {
       // A leadership transfer starts an election without pre-votes.
-      this.#encourage(message.to, term + 1, 'leader');
+      this.#recordPreVote(message.to, term + 1, 'leader');
     } else if (message.kind === 'voteRequest' && !message.preVote) {
-      const voted = hardState.term === term && hardState.vote === id;
-      this.#expect(newer || voted, rule, () => `${id} asks for votes in term ${term}`);
+      const isVoteDurable = hardState.term === term && hardState.vote === id;
+      this.#expect(
+        hasNewerTerm || isVoteDurable,
+        invariant,
+        () => `${id} asks for votes in term ${term}`,
+      );
     } else if (message.kind === 'append') {
-      this.#expect(hardState.term >= term, rule, () => `${id} leads in term ${term}`);
+      this.#expect(hardState.term >= term, invariant, () => `${id} leads in term ${term}`);
     } else if (message.kind === 'appendReply' && message.accepted) {
       // Skip the entry check if a newer leader may have replaced the acknowledged entries since.
       const entryTerm = view.term > term ? undefined : view.terms[message.index];
-      const held =
+      const isEntryDurable =
         hardState.term === term &&
         durable.lastIndex >= message.index &&
         (entryTerm === undefined || durable.holds(message.index, entryTerm));
-      this.#expect(newer || held, rule, () => `${id} says that it has ${message.index}`);
+      this.#expect(
+        hasNewerTerm || isEntryDurable,
+        invariant,
+        () => `${id} says that it has ${message.index}`,
+      );
       if (view.term === term) this.#checkAcknowledgement(view, message);
     } else if (message.kind === 'snapshot') {
       this.#verdicts.count('snapshots sent');
@@ -213,10 +229,10 @@ export class RaftJudge {
     if (log === undefined) return;
     // Entries replaced by a snapshot were committed, so fall back to the committed hash.
     const committed = this.committed[index]?.chain;
-    const own = view.chain[index] ?? committed;
-    const same = index <= log.lastIndex && own === (log.chain[index] ?? committed);
-    const rule = 'an acknowledgement is true';
-    this.#expect(same, rule, () => {
+    const followerHash = view.chain[index] ?? committed;
+    const matches = index <= log.lastIndex && followerHash === (log.chain[index] ?? committed);
+    const invariant = 'an acknowledgement is true';
+    this.#expect(matches, invariant, () => {
       const leader = this.#leaders.get(term);
       return `${view.id} acknowledges ${index} to ${leader}, whose log of term ${term} is another`;
     });
@@ -226,20 +242,24 @@ export class RaftJudge {
     this.#verdicts.expect(condition, invariant, message);
   }
 
-  #encourage(candidate: NodeId, term: number, by: NodeId): void {
+  #recordPreVote(candidate: NodeId, term: number, grantor: NodeId): void {
     const key = `${candidate} ${term}`;
-    this.#encouraged.set(key, (this.#encouraged.get(key) ?? new Set()).add(by));
+    this.#preVoteGrants.set(key, (this.#preVoteGrants.get(key) ?? new Set()).add(grantor));
   }
 
   /** With PreVote, no member starts a term without pre-votes from a majority (dissertation 9.6). */
   #checkCandidate(id: NodeId, { term, voters }: RaftNode): void {
-    const by = this.#encouraged.get(`${id} ${term}`) ?? new Set();
-    const enough = by.has('leader') || by.size + 1 > voters.size / 2;
-    const rule = 'terms begin with a majority';
-    this.#expect(enough, rule, () => `${id} begins term ${term} after ${by.size} pre-votes`);
+    const grantors = this.#preVoteGrants.get(`${id} ${term}`) ?? new Set();
+    const hasQuorum = grantors.has('leader') || grantors.size + 1 > voters.size / 2;
+    const invariant = 'terms begin with a majority';
+    this.#expect(
+      hasQuorum,
+      invariant,
+      () => `${id} begins term ${term} after ${grantors.size} pre-votes`,
+    );
   }
 
-  #applied(view: View, { index, term }: Entry): void {
+  #checkApplied(view: View, { index, term }: Entry): void {
     const { id, durable } = view;
     this.#expect(
       index === view.applied + 1,
@@ -254,11 +274,11 @@ export class RaftJudge {
     view.applied = index;
   }
 
-  #installed(view: View, index: number): void {
+  #checkSnapshot(view: View, index: number): void {
     const { id } = view;
     const committed = this.committed[index];
-    const known = committed !== undefined;
-    this.#expect(known, 'snapshots hold committed entries', () => `${id}: ${index}`);
+    const isCommitted = committed !== undefined;
+    this.#expect(isCommitted, 'snapshots hold committed entries', () => `${id}: ${index}`);
     this.#expect(index > view.commit, 'old snapshots are ignored', () => `${id}: ${index}`);
     this.#verdicts.count('snapshots installed');
     view.chain = [];
@@ -270,57 +290,61 @@ export class RaftJudge {
     view.changes = [];
   }
 
-  #appended(view: View, core: RaftNode, entry: Entry): void {
+  #checkAppended(view: View, core: RaftNode, entry: Entry): void {
     const { id, chain } = view;
     const { index, term } = entry;
     if (index <= view.lastIndex) {
       this.#verdicts.count('overwritten entries');
-      const open = index > view.commit;
-      this.#expect(open, 'committed entries stay', () => `${id} overwrites ${index}`);
-      const leads = view.leads !== undefined && view.crowned === undefined;
-      const rule = 'leader append-only';
-      this.#expect(!leads, rule, () => `${id} overwrites ${index} in term ${core.term}`);
+      const isUncommitted = index > view.commit;
+      this.#expect(isUncommitted, 'committed entries stay', () => `${id} overwrites ${index}`);
+      const isLeader = view.leads !== undefined && view.crowned === undefined;
+      const invariant = 'leader append-only';
+      this.#expect(!isLeader, invariant, () => `${id} overwrites ${index} in term ${core.term}`);
       view.changes = view.changes.filter((change) => change < index);
     }
-    const before = index === 1 ? 0 : chain[index - 1];
-    this.#expect(before !== undefined, 'logs have no gaps', () => `${id} appends ${index}`);
-    const hash = extend(before ?? 0, entry);
+    const previousHash = index === 1 ? 0 : chain[index - 1];
+    this.#expect(previousHash !== undefined, 'logs have no gaps', () => `${id} appends ${index}`);
+    const hash = extend(previousHash ?? 0, entry);
     chain[index] = hash;
     this.#members.saw({ index, chain: hash }, entry);
     view.terms[index] = term;
     view.lastIndex = index;
-    const led = view.leads === undefined ? undefined : this.#leaderLogs.get(view.leads);
-    if (led !== undefined) {
-      led.chain[index] = hash;
-      led.lastIndex = index;
+    const leaderLog = view.leads === undefined ? undefined : this.#leaderLogs.get(view.leads);
+    if (leaderLog !== undefined) {
+      leaderLog.chain[index] = hash;
+      leaderLog.lastIndex = index;
     }
     if (entry.change !== undefined) view.changes.push(index);
-    const key = keyOf(index, term);
-    const known = this.#prefixes.get(key);
-    if (known === undefined) this.#prefixes.set(key, hash);
+    const key = entryKey(index, term);
+    const expectedHash = this.#prefixes.get(key);
+    if (expectedHash === undefined) this.#prefixes.set(key, hash);
     else
-      this.#expect(known === hash, 'log matching', () => `${id}: entry ${index} of term ${term}`);
+      this.#expect(
+        expectedHash === hash,
+        'log matching',
+        () => `${id}: entry ${index} of term ${term}`,
+      );
   }
 
   /** Leader completeness: a leader has every entry that was committed in an earlier term. */
-  #checkCompleteness(view: View, crowned: NonNullable<View['crowned']>): void {
+  #checkCompleteness(view: View, election: NonNullable<View['crowned']>): void {
     view.crowned = undefined;
-    let index = crowned.committed;
-    while (index > 0 && (this.committed[index]?.term ?? 0) >= crowned.term) index -= 1;
-    const held = view.chain[index];
-    const rule = 'leader completeness';
-    if (index === 0 || held === undefined) {
-      this.#expect(view.lastIndex >= index, rule, () => `${view.id} lacks ${index}`);
+    let index = election.committed;
+    while (index > 0 && (this.committed[index]?.term ?? 0) >= election.term) index -= 1;
+    const leaderHash = view.chain[index];
+    const invariant = 'leader completeness';
+    if (index === 0 || leaderHash === undefined) {
+      this.#expect(view.lastIndex >= index, invariant, () => `${view.id} lacks ${index}`);
       return;
     }
-    const same = held === this.committed[index]?.chain;
-    this.#expect(same, rule, () => `${view.id} leads with another entry at ${index}`);
+    const matches = leaderHash === this.committed[index]?.chain;
+    this.#expect(matches, invariant, () => `${view.id} leads with another entry at ${index}`);
   }
 
-  #committedUpTo(view: View, core: RaftNode): void {
+  #checkCommit(view: View, core: RaftNode): void {
     const { id, chain } = view;
     const { commit, term } = core;
-    const isFirst = commit >= this.committed.length;
+    const isFirstToCommit = commit >= this.committed.length;
     for (let index = this.committed.length; index <= commit; index += 1) {
       const hash = chain[index];
       this.#expect(hash !== undefined, 'what is committed is held', () => `${id} lacks ${index}`);
@@ -328,41 +352,44 @@ export class RaftJudge {
       this.#members.committed({ index, chain: hash ?? 0 });
       this.#verdicts.count('committed entries');
     }
-    if (isFirst) this.#checkQuorum(view, commit);
-    const same = chain[commit] === this.committed[commit]?.chain;
-    this.#expect(same, 'state machine safety', () => `${id} commits another entry at ${commit}`);
+    if (isFirstToCommit) this.#checkQuorum(view, commit);
+    const matches = chain[commit] === this.committed[commit]?.chain;
+    this.#expect(matches, 'state machine safety', () => `${id} commits another entry at ${commit}`);
     view.commit = commit;
     const last = view.changes.findLast((index) => index <= commit);
     if (last === undefined) return;
     view.changes = view.changes.filter((index) => index > commit);
     const members = membersText(core);
-    const known = membersText(this.#members.at(commit));
-    const agree = known === members;
+    const expectedMembers = membersText(this.#members.at(commit));
+    const membersAgree = expectedMembers === members;
     this.#expect(
-      agree,
+      membersAgree,
       'members agree on the voters',
-      () => `${id}: ${members}; the log: ${known}`,
+      () => `${id}: ${members}; the log: ${expectedMembers}`,
     );
-    if (last <= this.#lastChange) return;
-    this.#lastChange = last;
+    if (last <= this.#lastChangeIndex) return;
+    this.#lastChangeIndex = last;
     this.#verdicts.count('membership changes');
     this.#verdicts.tell(`the members are ${members} from entry ${last} on`);
   }
 
   /** The first member to commit an entry must have a quorum in one of the voter sets that it knew up to then. */
-  #checkQuorum({ id, chain, commit: before }: View, index: number): void {
+  #checkQuorum({ id, chain, commit: previousCommit }: View, index: number): void {
     const term = this.#members.termOf({ index, chain: chain[index] ?? 0 }) ?? 0;
-    const holds = (voter: NodeId): boolean => this.#disks.get(voter)?.holds(index, term) === true;
-    const known = this.#members.votersBetween(before, index);
-    const enough = known.some((voters) => voters.filter(holds).length > voters.length / 2);
-    const rule = 'more than half of the voters have what is committed';
-    this.#expect(enough, rule, () => {
-      const voters = known.at(-1) ?? [];
-      return `${id} commits ${index}; of ${voters.join(' ')} have it: ${voters.filter(holds).join(' ')}`;
+    const hasEntry = (voter: NodeId): boolean =>
+      this.#disks.get(voter)?.holds(index, term) === true;
+    const voterSets = this.#members.votersBetween(previousCommit, index);
+    const hasQuorum = voterSets.some(
+      (voters) => voters.filter(hasEntry).length > voters.length / 2,
+    );
+    const invariant = 'more than half of the voters have what is committed';
+    this.#expect(hasQuorum, invariant, () => {
+      const voters = voterSets.at(-1) ?? [];
+      return `${id} commits ${index}; of ${voters.join(' ')} have it: ${voters.filter(hasEntry).join(' ')}`;
     });
   }
 }
 
-function keyOf(index: number, term: number): number {
+function entryKey(index: number, term: number): number {
   return index * 1_048_576 + term;
 }

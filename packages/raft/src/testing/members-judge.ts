@@ -10,7 +10,10 @@ type Prefix = { readonly index: number; readonly chain: number };
 
 export class MembersJudge {
   /** The last entry of each prefix. */
-  readonly #lasts = new Map<number, { readonly term: number; readonly change: Entry['change'] }>();
+  readonly #lastEntries = new Map<
+    number,
+    { readonly term: number; readonly change: Entry['change'] }
+  >();
   /** The membership after each committed change, in ascending order of index. */
   readonly #committed: (Members & { readonly from: number })[] = [
     { from: 0, voters: [], learners: [] },
@@ -18,14 +21,14 @@ export class MembersJudge {
 
   /** Records that some member's log has this prefix. */
   saw(prefix: Prefix, { term, change }: Entry): void {
-    this.#lasts.set(keyOf(prefix), { term, change });
+    this.#lastEntries.set(prefixKey(prefix), { term, change });
   }
 
   /** Records that the next entry, the last one of `prefix`, is committed. */
   committed(prefix: Prefix): void {
-    const change = this.#lasts.get(keyOf(prefix))?.change;
+    const change = this.#lastEntries.get(prefixKey(prefix))?.change;
     if (change === undefined) return;
-    this.#committed.push({ from: prefix.index, ...changed(this.at(prefix.index), change) });
+    this.#committed.push({ from: prefix.index, ...applyChange(this.at(prefix.index), change) });
   }
 
   /** Returns the membership once all entries up to `index` are committed. */
@@ -34,14 +37,16 @@ export class MembersJudge {
   }
 
   /** Returns each voter set that was in effect while the commit index advanced from `previousCommit` to `index`. */
-  votersBetween(before: number, index: number): readonly (readonly NodeId[])[] {
-    const since = this.#committed.filter(({ from }) => from > before && from < index);
-    return [this.at(before), ...since].map(({ voters }) => voters);
+  votersBetween(previousCommit: number, index: number): readonly (readonly NodeId[])[] {
+    const intermediate = this.#committed.filter(
+      ({ from }) => from > previousCommit && from < index,
+    );
+    return [this.at(previousCommit), ...intermediate].map(({ voters }) => voters);
   }
 
   /** Returns the term of the prefix's last entry, if the prefix has been recorded. */
   termOf(prefix: Prefix): number | undefined {
-    return this.#lasts.get(keyOf(prefix))?.term;
+    return this.#lastEntries.get(prefixKey(prefix))?.term;
   }
 }
 
@@ -53,11 +58,11 @@ export function membersText({
   readonly voters: Iterable<NodeId>;
   readonly learners: Iterable<NodeId>;
 }): string {
-  const [names, others] = [voters, learners].map((ids) => [...ids].sort().join(' '));
-  return others === '' ? `${names}` : `${names}; learners ${others}`;
+  const [voterList, learnerList] = [voters, learners].map((ids) => [...ids].sort().join(' '));
+  return learnerList === '' ? `${voterList}` : `${voterList}; learners ${learnerList}`;
 }
 
-function changed({ voters, learners }: Members, { kind, node }: MembershipChange): Members {
+function applyChange({ voters, learners }: Members, { kind, node }: MembershipChange): Members {
   const without = (ids: readonly NodeId[]): readonly NodeId[] => ids.filter((id) => id !== node);
   switch (kind) {
     case 'add':
@@ -73,6 +78,6 @@ function changed({ voters, learners }: Members, { kind, node }: MembershipChange
   }
 }
 
-function keyOf({ index, chain }: Prefix): number {
+function prefixKey({ index, chain }: Prefix): number {
   return index * 2 ** 32 + chain;
 }

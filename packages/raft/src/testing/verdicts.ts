@@ -29,7 +29,7 @@ export class Verdicts {
     if (!condition) this.first ??= new Violation(invariant, message());
   }
 
-  count(what: string): void {
-    this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
+  count(event: string): void {
+    this.counts.set(event, (this.counts.get(event) ?? 0) + 1);
   }
 }

@@ -4,21 +4,19 @@ export class Args {
   readonly words: readonly string[];
   readonly #options: ReadonlyMap<string, string>;
 
-  constructor(words: readonly string[]) {
-    this.words = words.filter((word) => !word.includes('='));
-    this.#options = new Map(
-      words.filter((word) => word.includes('=')).map((word) => splitOnce(word)),
-    );
+  constructor(args: readonly string[]) {
+    this.words = args.filter((arg) => !arg.includes('='));
+    this.#options = new Map(args.filter((arg) => arg.includes('=')).map((arg) => splitOption(arg)));
   }
 
   word(position: number): string {
-    const word = this.words[position];
-    if (word === undefined) throw new Error(`word ${position + 1} is missing`);
-    return word;
+    const arg = this.words[position];
+    if (arg === undefined) throw new Error(`word ${position + 1} is missing`);
+    return arg;
   }
 
   number(position: number): number {
-    return parse(this.word(position));
+    return parseNumber(this.word(position));
   }
 
   option(name: string): string | undefined {
@@ -27,7 +25,7 @@ export class Args {
 
   numberOption(name: string): number | undefined {
     const value = this.#options.get(name);
-    return value === undefined ? undefined : parse(value);
+    return value === undefined ? undefined : parseNumber(value);
   }
 
   get options(): ReadonlyMap<string, string> {
@@ -35,12 +33,12 @@ export class Args {
   }
 }
 
-function splitOnce(word: string): [string, string] {
-  const at = word.indexOf('=');
-  return [word.slice(0, at), word.slice(at + 1)];
+function splitOption(arg: string): [string, string] {
+  const separator = arg.indexOf('=');
+  return [arg.slice(0, separator), arg.slice(separator + 1)];
 }
 
-function parse(text: string): number {
+function parseNumber(text: string): number {
   const value = Number(text);
   if (!Number.isFinite(value)) throw new Error(`${text} is not a number`);
   return value;

@@ -8,30 +8,30 @@ const divider = '----';
 
 /** Runs the script and returns it with the recorded output replaced by the actual output. */
 export function tell(text: string): string {
-  const story = new Story();
-  const told: string[] = [];
-  let answering = false;
+  const scenario = new Story();
+  const output: string[] = [];
+  let inOutput = false;
   for (const line of text.trimEnd().split('\n')) {
-    if (line === divider) answering = true;
+    if (line === divider) inOutput = true;
     else if (line === '') {
-      if (answering) told.push(divider, ...story.lines.splice(0));
-      told.push('');
-      answering = false;
-    } else if (!answering) {
-      told.push(line);
-      if (!line.startsWith('#')) act(story, line);
+      if (inOutput) output.push(divider, ...scenario.lines.splice(0));
+      output.push('');
+      inOutput = false;
+    } else if (!inOutput) {
+      output.push(line);
+      if (!line.startsWith('#')) runCommand(scenario, line);
     }
   }
-  if (answering) told.push(divider, ...story.lines);
-  return `${told.join('\n')}\n`;
+  if (inOutput) output.push(divider, ...scenario.lines);
+  return `${output.join('\n')}\n`;
 }
 
-function act(story: Story, line: string): void {
-  const [name = '', ...words] = line.split(' ');
-  const command = Object.entries(commands).find(([known]) => known === name)?.[1];
+function runCommand(scenario: Story, line: string): void {
+  const [name = '', ...args] = line.split(' ');
+  const command = Object.entries(commands).find(([commandName]) => commandName === name)?.[1];
   if (command === undefined) throw new Error(`unknown command ${name}`);
   try {
-    command(story, new Args(words));
+    command(scenario, new Args(args));
   } catch (error) {
     throw new Error(`"${line}" failed`, { cause: error });
   }

@@ -2,17 +2,17 @@
 import type { Entry, Message, Ready } from '../../src/index.js';
 
 export function showEntry({ index, term, kind, data, change }: Entry): string {
-  const place = `${index}/${term}`;
-  if (change !== undefined) return `${place}(${change.kind} ${change.node})`;
-  if (kind === 'empty') return `${place}()`;
-  return data.length === 0 ? place : `${place}"${String.fromCharCode(...data)}"`;
+  const position = `${index}/${term}`;
+  if (change !== undefined) return `${position}(${change.kind} ${change.node})`;
+  if (kind === 'empty') return `${position}()`;
+  return data.length === 0 ? position : `${position}"${String.fromCharCode(...data)}"`;
 }
 
 export function showMessage(message: Message): string {
-  return `${message.from} > ${message.to}: ${showBody(message)}`;
+  return `${message.from} > ${message.to}: ${formatBody(message)}`;
 }
 
-function showBody(message: Message): string {
+function formatBody(message: Message): string {
   const { term } = message;
   switch (message.kind) {
     case 'voteRequest': {
@@ -32,9 +32,9 @@ function showBody(message: Message): string {
         ? `accepted term ${term} up to ${message.index}`
         : `refused term ${term} at ${message.index}, look at ${message.hintIndex}/${message.hintTerm}`;
     case 'heartbeat':
-      return `heartbeat term ${term} commit ${message.commit}${showRound(message.readRound)}`;
+      return `heartbeat term ${term} commit ${message.commit}${formatRound(message.readRound)}`;
     case 'heartbeatReply':
-      return `heartbeat reply term ${term}${showRound(message.readRound)}`;
+      return `heartbeat reply term ${term}${formatRound(message.readRound)}`;
     case 'snapshot':
       return `snapshot term ${term} of ${message.meta.index}/${message.meta.term}`;
     case 'timeoutNow':
@@ -44,7 +44,7 @@ function showBody(message: Message): string {
   }
 }
 
-function showRound(round: number): string {
+function formatRound(round: number): string {
   return round === 0 ? '' : ` round ${round}`;
 }
 
@@ -63,8 +63,8 @@ export function showReady(ready: Ready): readonly string[] {
   }
   if (snapshot !== undefined) {
     const { index, term, voters, learners = [] } = snapshot;
-    const others = learners.length === 0 ? '' : `, learners ${learners.join(' ')}`;
-    saves.push(`snapshot ${index}/${term} of ${voters.join(' ')}${others}`);
+    const learnerText = learners.length === 0 ? '' : `, learners ${learners.join(' ')}`;
+    saves.push(`snapshot ${index}/${term} of ${voters.join(' ')}${learnerText}`);
   }
   if (entries.length > 0) saves.push(entries.map(showEntry).join(' '));
   if (saves.length > 0) lines.push(`${ready.mustSync ? 'saves' : 'notes'} ${saves.join(', ')}`);

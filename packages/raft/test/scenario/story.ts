@@ -15,7 +15,7 @@ import type {
 import { entry } from '../support/bench.js';
 import { showEntry, showMessage, showReady } from './show.js';
 
-type Actor = {
+type ScenarioMember = {
   core: RaftNode | undefined;
   hardState: HardState;
   snapshot: SnapshotMeta | undefined;
@@ -29,7 +29,7 @@ type Actor = {
 const stepsMax = 2_000;
 
 export class Story {
-  readonly #actors = new Map<NodeId, Actor>();
+  readonly #members = new Map<NodeId, ScenarioMember>();
   readonly #cuts = new Set<string>();
   #config: Partial<RaftConfig> = {};
   /** Messages in flight, in the order in which they were sent. */
@@ -50,15 +50,15 @@ export class Story {
     const entries = log.map((entryTerm, i) => entry(i + 2, entryTerm));
     const term = log.at(-1) ?? (voters.length === 0 ? 0 : 1);
     const hardState = { term, vote: undefined, commit: snapshot?.index ?? 0 };
-    const rest = { unsaved: [], held: false, token: 0 };
-    this.#actors.set(id, { core: undefined, hardState, snapshot, entries, ...rest });
+    const initial = { unsaved: [], held: false, token: 0 };
+    this.#members.set(id, { core: undefined, hardState, snapshot, entries, ...initial });
     this.start(id);
   }
 
   start(id: NodeId): void {
-    const actor = this.#actor(id);
-    const { hardState, snapshot, entries } = actor;
-    actor.core = new RaftNode(
+    const member = this.#member(id);
+    const { hardState, snapshot, entries } = member;
+    member.core = new RaftNode(
       // Always use the shortest election timeout, because scenarios count ticks.
       { ...defaultConfig, ...this.#config, id, random: { next: () => 0 } },
       { hardState, snapshot, entries: [...entries] },
@@ -68,20 +68,20 @@ export class Story {
 
   /** Kills a member. Its unsaved writes are lost. */
   crash(id: NodeId): void {
-    const actor = this.#actor(id);
-    actor.core = undefined;
-    actor.unsaved = [];
+    const member = this.#member(id);
+    member.core = undefined;
+    member.unsaved = [];
     this.queue = this.queue.filter(({ to }) => to !== id);
   }
 
   core(id: NodeId): RaftNode {
-    const { core } = this.#actor(id);
+    const { core } = this.#member(id);
     if (core === undefined) throw new Error(`${id} is not running`);
     return core;
   }
 
   get ids(): readonly NodeId[] {
-    return [...this.#actors.keys()];
+    return [...this.#members.keys()];
   }
 
   cut(a: NodeId, b: NodeId): void {
@@ -94,50 +94,50 @@ export class Story {
 
   /** Processes and prints all of a member's Readys. */
   pump(id: NodeId): void {
-    const actor = this.#actor(id);
-    while (actor.core?.hasReady() === true) {
-      const ready = actor.core.ready();
+    const member = this.#member(id);
+    while (member.core?.hasReady() === true) {
+      const ready = member.core.ready();
       for (const line of showReady(ready)) this.say(`${id} ${line}`);
       this.#send(ready.messages);
-      actor.token = ready.wake?.token ?? actor.token;
-      actor.unsaved.push(ready);
-      if (!actor.held) this.#save(id);
+      member.token = ready.wake?.token ?? member.token;
+      member.unsaved.push(ready);
+      if (!member.held) this.#save(id);
     }
   }
 
   hold(id: NodeId): void {
-    this.#actor(id).held = true;
+    this.#member(id).held = true;
   }
 
   /** Completes all of a member's delayed saves. */
   release(id: NodeId): void {
-    this.#actor(id).held = false;
+    this.#member(id).held = false;
     this.#save(id);
     this.pump(id);
   }
 
   wake(id: NodeId): void {
-    this.core(id).wake(this.#actor(id).token);
+    this.core(id).wake(this.#member(id).token);
     this.pump(id);
   }
 
   compact(id: NodeId, index: number, keepFrom: number): void {
-    const actor = this.#actor(id);
+    const member = this.#member(id);
     const core = this.core(id);
-    const entry = actor.entries.find((one) => one.index === index)!;
-    actor.snapshot = { index, term: entry.term, voters: [...core.voters].sort() };
-    actor.entries = actor.entries.filter((one) => one.index >= keepFrom);
-    core.compact(actor.snapshot, keepFrom);
+    const entry = member.entries.find((logEntry) => logEntry.index === index)!;
+    member.snapshot = { index, term: entry.term, voters: [...core.voters].sort() };
+    member.entries = member.entries.filter((logEntry) => logEntry.index >= keepFrom);
+    core.compact(member.snapshot, keepFrom);
   }
 
   /** Delivers one message, or drops it if the recipient is not running. */
   deliver(message: Message): void {
-    const { core } = this.#actor(message.to);
+    const { core } = this.#member(message.to);
     if (core === undefined) return;
     core.step(message);
     this.pump(message.to);
     if (message.kind !== 'snapshot') return;
-    this.#actor(message.from).core?.reportSnapshot(message.to, true);
+    this.#member(message.from).core?.reportSnapshot(message.to, true);
     this.pump(message.from);
   }
 
@@ -152,38 +152,39 @@ export class Story {
   }
 
   showLog(id: NodeId): string {
-    const { snapshot, entries } = this.#actor(id);
+    const { snapshot, entries } = this.#member(id);
     const base = snapshot === undefined ? 'nothing' : `${snapshot.index}/${snapshot.term}`;
     return [`after ${base}:`, ...entries.map(showEntry)].join(' ');
   }
 
-  #actor(id: NodeId): Actor {
-    const actor = this.#actors.get(id);
-    if (actor === undefined) throw new Error(`unknown member ${id}`);
-    return actor;
+  #member(id: NodeId): ScenarioMember {
+    const member = this.#members.get(id);
+    if (member === undefined) throw new Error(`unknown member ${id}`);
+    return member;
   }
 
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
-      const lost = this.#cuts.has(`${message.from} ${message.to}`) || !this.#actors.has(message.to);
-      this.say(`${showMessage(message)}${lost ? ' (lost)' : ''}`);
-      if (!lost) this.queue.push(message);
+      const isLost =
+        this.#cuts.has(`${message.from} ${message.to}`) || !this.#members.has(message.to);
+      this.say(`${showMessage(message)}${isLost ? ' (lost)' : ''}`);
+      if (!isLost) this.queue.push(message);
     }
   }
 
   #save(id: NodeId): void {
-    const actor = this.#actor(id);
-    const unsaved = actor.unsaved.splice(0);
+    const member = this.#member(id);
+    const unsaved = member.unsaved.splice(0);
     for (const { hardState, snapshot, entries } of unsaved) {
-      actor.hardState = hardState ?? actor.hardState;
-      if (snapshot !== undefined) Object.assign(actor, { snapshot, entries: [] });
+      member.hardState = hardState ?? member.hardState;
+      if (snapshot !== undefined) Object.assign(member, { snapshot, entries: [] });
       const first = entries[0];
       if (first === undefined) continue;
-      actor.entries = [...actor.entries.filter(({ index }) => index < first.index), ...entries];
+      member.entries = [...member.entries.filter(({ index }) => index < first.index), ...entries];
     }
     const last = unsaved.at(-1);
     if (last === undefined) return;
-    actor.core?.saved(last.number);
+    member.core?.saved(last.number);
     for (const { messagesAfterSave } of unsaved) this.#send(messagesAfterSave);
   }
 }

@@ -34,9 +34,9 @@ export class Disk {
   #saves: Save[] = [];
   /** A hard state with a new commit index that has not been synced yet. */
   #unsynced: HardState | undefined;
-  #syncing = 0;
+  #syncsInFlight = 0;
   #lastSyncAt = 0;
-  #life = 0;
+  #incarnation = 0;
 
   constructor(host: DiskHost) {
     this.#host = host;
@@ -49,8 +49,8 @@ export class Disk {
   /** True if the entry is in the durable log or covered by a snapshot. */
   holds(index: number, term: number): boolean {
     if (index <= (this.snapshot?.meta.index ?? 0)) return true;
-    const first = this.entries[0]?.index ?? Infinity;
-    return this.entries[index - first]?.term === term;
+    const firstIndex = this.entries[0]?.index ?? Infinity;
+    return this.entries[index - firstIndex]?.term === term;
   }
 
   recovered(): Recovered {
@@ -78,35 +78,38 @@ export class Disk {
 
   crash(): void {
     const { prng } = this.#host;
-    const survives = prng.below(this.#saves.length + 1);
+    const survivingCount = prng.below(this.#saves.length + 1);
     if (this.#unsynced !== undefined && prng.next() < 0.5) this.hardState = this.#unsynced;
-    for (const save of this.#saves.slice(0, survives)) this.#persist(save);
+    for (const save of this.#saves.slice(0, survivingCount)) this.#persist(save);
     this.#saves = [];
     this.#unsynced = undefined;
-    this.#syncing = 0;
-    this.#life += 1;
+    this.#syncsInFlight = 0;
+    this.#incarnation += 1;
   }
 
   #startSync(): void {
-    if (this.#syncing >= 2) return;
+    if (this.#syncsInFlight >= 2) return;
     const { prng, options } = this.#host;
     const now = this.#host.now();
-    const slow = now < this.slowUntil ? options.slowMs : 0;
-    const at = Math.max(this.#lastSyncAt, now + (options.syncMs + slow) * (0.5 + prng.next()));
-    const through = this.#saves.at(-1)!.number;
-    const life = this.#life;
-    this.#lastSyncAt = at;
-    this.#syncing += 1;
-    this.#host.at(at, () => {
-      if (life === this.#life) this.#synced(through);
+    const extraMs = now < this.slowUntil ? options.slowMs : 0;
+    const completionTime = Math.max(
+      this.#lastSyncAt,
+      now + (options.syncMs + extraMs) * (0.5 + prng.next()),
+    );
+    const lastReadyNumber = this.#saves.at(-1)!.number;
+    const incarnation = this.#incarnation;
+    this.#lastSyncAt = completionTime;
+    this.#syncsInFlight += 1;
+    this.#host.at(completionTime, () => {
+      if (incarnation === this.#incarnation) this.#onSynced(lastReadyNumber);
     });
   }
 
-  #synced(through: number): void {
-    this.#syncing -= 1;
+  #onSynced(lastReadyNumber: number): void {
+    this.#syncsInFlight -= 1;
     const messages: Message[] = [];
     let number = 0;
-    while ((this.#saves[0]?.number ?? Infinity) <= through) {
+    while ((this.#saves[0]?.number ?? Infinity) <= lastReadyNumber) {
       const save = this.#saves.shift()!;
       this.#persist(save);
       messages.push(...save.messagesAfterSave);

@@ -6,23 +6,23 @@ import { faultKinds } from './options.js';
 import type { FaultKind, SimOptions } from './options.js';
 import { runSeed } from './run.js';
 
-type Aim = (drawn: SimOptions) => SimOptions;
+type Preset = (base: SimOptions) => SimOptions;
 
-const aims: Readonly<Record<string, Aim>> = {
-  'old leaders': aimAtOldLeaders,
-  minorities: aimAtMinorities,
-  leftovers: aimAtLeftovers,
-  'leaving leaders': aimAtLeavingLeaders,
-  'old snapshots': aimAtOldSnapshots,
-  learners: aimAtLearners,
+const presets: Readonly<Record<string, Preset>> = {
+  'old leaders': oldLeadersPreset,
+  minorities: minoritiesPreset,
+  leftovers: leftoversPreset,
+  'leaving leaders': leavingLeadersPreset,
+  'old snapshots': oldSnapshotsPreset,
+  learners: learnersPreset,
 };
 
 /** Runs one seed and returns its failure, if any. */
 export function failureOf(
   seed: number,
-  aim: string,
+  preset: string,
 ): { readonly invariant: string; readonly message: string } | undefined {
-  const { failure } = runSeed(seed, RaftNode, aims[aim]);
+  const { failure } = runSeed(seed, RaftNode, presets[preset]);
   if (failure === undefined) return undefined;
   // Any other error means that the core threw, which would crash a real server.
   const invariant = failure instanceof Violation ? failure.invariant : 'a member goes on';
@@ -41,14 +41,14 @@ const wideWindow = {
 };
 
 /** Deposed leaders keep running in isolation, and clients keep using them. */
-function aimAtOldLeaders(drawn: SimOptions): SimOptions {
+function oldLeadersPreset(base: SimOptions): SimOptions {
   return {
-    ...drawn,
+    ...base,
     voters: 3,
     spares: 0,
     faultyMs: 1_600,
-    core: { ...drawn.core, ...wideWindow, checkQuorum: false, maxAppendBytes: 1_000_000 },
-    network: { ...drawn.network, loss: 0 },
+    core: { ...base.core, ...wideWindow, checkQuorum: false, maxAppendBytes: 1_000_000 },
+    network: { ...base.network, loss: 0 },
     everyMs: { ...noFaults, isolateLeader: 150 },
     proposeEveryMs: 3,
     readEveryMs: 3,
@@ -60,12 +60,12 @@ function aimAtOldLeaders(drawn: SimOptions): SimOptions {
  * Like `oldLeadersPreset`, but with one entry per append, so that a deposed leader's leftover
  * entries are not overwritten in one step.
  */
-function aimAtLeftovers(drawn: SimOptions): SimOptions {
-  const aimed = aimAtOldLeaders(drawn);
+function leftoversPreset(base: SimOptions): SimOptions {
+  const options = oldLeadersPreset(base);
   return {
-    ...aimed,
-    core: { ...aimed.core, maxAppendBytes: 1 },
-    disk: { ...aimed.disk, syncMs: 1 },
+    ...options,
+    core: { ...options.core, maxAppendBytes: 1 },
+    disk: { ...options.disk, syncMs: 1 },
     turnDelayMs: 0,
     proposeEveryMs: 6,
     readEveryMs: 100,
@@ -73,15 +73,15 @@ function aimAtLeftovers(drawn: SimOptions): SimOptions {
 }
 
 /** Five voters, where a deposed leader keeps a follower whose clients read. */
-function aimAtMinorities(drawn: SimOptions): SimOptions {
+function minoritiesPreset(base: SimOptions): SimOptions {
   const everyMs = { ...noFaults, partition: 300 };
-  return { ...aimAtOldLeaders(drawn), voters: 5, everyMs };
+  return { ...oldLeadersPreset(base), voters: 5, everyMs };
 }
 
 /** Two voters, where the leader is removed and may crash at that moment. */
-function aimAtLeavingLeaders(drawn: SimOptions): SimOptions {
+function leavingLeadersPreset(base: SimOptions): SimOptions {
   return {
-    ...drawn,
+    ...base,
     voters: 2,
     spares: 1,
     everyMs: { ...noFaults, membership: 60, crash: 120, partition: 200 },
@@ -91,9 +91,9 @@ function aimAtLeavingLeaders(drawn: SimOptions): SimOptions {
 }
 
 /** Few voters, with learners that get ahead of them. */
-function aimAtLearners(drawn: SimOptions): SimOptions {
+function learnersPreset(base: SimOptions): SimOptions {
   return {
-    ...drawn,
+    ...base,
     voters: 2,
     spares: 2,
     everyMs: { ...noFaults, membership: 100, slowDisk: 200, partition: 300 },
@@ -103,12 +103,12 @@ function aimAtLearners(drawn: SimOptions): SimOptions {
 }
 
 /** Frequent snapshots that keep no log entries, on a network that delays, duplicates and replays messages. */
-function aimAtOldSnapshots(drawn: SimOptions): SimOptions {
+function oldSnapshotsPreset(base: SimOptions): SimOptions {
   return {
-    ...drawn,
+    ...base,
     voters: 3,
     spares: 0,
-    network: { ...drawn.network, loss: 0.05, duplicate: 0.2, replay: 0.2, reorder: true },
+    network: { ...base.network, loss: 0.05, duplicate: 0.2, replay: 0.2, reorder: true },
     everyMs: { ...noFaults, partition: 200, crash: 400 },
     proposeEveryMs: 3,
     snapshotEvery: 5,

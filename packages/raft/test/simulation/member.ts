@@ -20,8 +20,8 @@ import type { World } from './world.js';
 /** `minIndex` is the highest index applied by any member when the read was requested. */
 type PendingRead = { readonly floor: number };
 
-const snapshotsKept = 8;
-const questionMsMax = 300;
+const snapshotsMax = 8;
+const readRequestDelayMsMax = 300;
 
 export class Member {
   readonly id: NodeId;
@@ -37,26 +37,26 @@ export class Member {
   life = 0;
   paused = false;
   removed = false;
-  readonly #world: World;
+  readonly #sim: World;
   readonly #prng: Prng;
-  #held: (() => void)[] = [];
-  #turnPlanned = false;
+  #deferred: (() => void)[] = [];
+  #isProcessingScheduled = false;
   #state = 0;
   #voters: Set<NodeId> = new Set();
   #learners: Set<NodeId> = new Set();
-  #sinceSnapshot = 0;
+  #entriesSinceSnapshot = 0;
   #snapshotting = false;
   #snapshots = new Map<number, StoredSnapshot>();
 
-  constructor(world: World, id: NodeId) {
+  constructor(sim: World, id: NodeId) {
     this.id = id;
-    this.#world = world;
-    this.#prng = world.prng.fork(`member ${id}`);
+    this.#sim = sim;
+    this.#prng = sim.prng.fork(`member ${id}`);
     this.disk = new Disk({
-      prng: world.prng.fork(`disk ${id}`),
-      options: world.options.disk,
-      now: () => world.now,
-      at: (time, run) => world.at(time, run),
+      prng: sim.prng.fork(`disk ${id}`),
+      options: sim.options.disk,
+      now: () => sim.now,
+      at: (time, run) => sim.at(time, run),
       onSaved: (number, messages) => this.#onSaved(number, messages),
     });
   }
@@ -66,31 +66,31 @@ export class Member {
   }
 
   start(): void {
-    const world = this.#world;
+    const sim = this.#sim;
     this.life += 1;
     this.stopped = false;
-    const random = world.prng.fork(`core ${this.id} ${this.life}`);
+    const random = sim.prng.fork(`core ${this.id} ${this.life}`);
     const { snapshot } = this.disk;
     const recovered = this.disk.recovered();
-    this.core = new world.RaftNode({ ...world.options.core, id: this.id, random }, recovered);
-    this.view = world.judge.started(this.id, this.disk, recovered);
-    this.#reach(snapshot?.meta.index ?? 0, snapshot?.state ?? 0);
+    this.core = new sim.RaftNode({ ...sim.options.core, id: this.id, random }, recovered);
+    this.view = sim.judge.started(this.id, this.disk, recovered);
+    this.#setState(snapshot?.meta.index ?? 0, snapshot?.state ?? 0);
     this.#voters = new Set(snapshot?.meta.voters ?? []);
     this.#learners = new Set(snapshot?.meta.learners ?? []);
     this.#snapshots = new Map(snapshot === undefined ? [] : [[snapshot.meta.index, snapshot]]);
-    this.#sinceSnapshot = 0;
+    this.#entriesSinceSnapshot = 0;
     this.#snapshotting = false;
-    this.#turnPlanned = false;
-    this.#held = [];
-    this.#planTick();
-    this.#turn();
+    this.#isProcessingScheduled = false;
+    this.#deferred = [];
+    this.#scheduleTicks();
+    this.#processReadys();
   }
 
   crash(): void {
     this.core = undefined;
     this.life += 1;
     this.paused = false;
-    this.#held = [];
+    this.#deferred = [];
     this.pendingReads.clear();
     this.pendingProposals.clear();
     this.disk.crash();
@@ -98,19 +98,19 @@ export class Member {
 
   /** Passes an input to the core and then processes its Readys. A paused member defers the input. */
   input(run: (core: RaftNode) => void): void {
-    const { core, life } = this;
+    const { core, life: incarnation } = this;
     if (core === undefined) return;
     if (this.paused) {
-      this.#held.push(() => {
-        if (life === this.life) this.input(run);
+      this.#deferred.push(() => {
+        if (incarnation === this.life) this.input(run);
       });
       return;
     }
     run(core);
-    this.#world.judge.looked(this.view!, core);
-    const { turnDelayMs } = this.#world.options;
-    if (turnDelayMs === 0) this.#turn();
-    else this.#planTurn(this.#prng.next() * turnDelayMs);
+    this.#sim.judge.looked(this.view!, core);
+    const { turnDelayMs } = this.#sim.options;
+    if (turnDelayMs === 0) this.#processReadys();
+    else this.#scheduleProcessing(this.#prng.next() * turnDelayMs);
   }
 
   /**
@@ -119,120 +119,125 @@ export class Member {
    */
   resume(): void {
     this.paused = false;
-    const held = this.#held;
-    this.#held = [];
+    const deferred = this.#deferred;
+    this.#deferred = [];
     if (this.#prng.next() < 0.3) this.input((core) => core.tick());
-    for (const run of held) run();
+    for (const run of deferred) run();
   }
 
   receive(packet: Packet): void {
     const { snapshot } = packet;
     this.input((core) => {
-      if (snapshot !== undefined) this.#keep(snapshot);
+      if (snapshot !== undefined) this.#storeSnapshot(snapshot);
       core.step(packet.message);
     });
   }
 
   propose(id: number, data: Uint8Array): void {
     this.input((core) => {
-      const answer = core.propose(data);
-      if (!answer.ok) this.#world.verdicts.count(`refused: ${answer.reason}`);
-      else this.pendingProposals.set(answer.index, { term: answer.term, id });
+      const result = core.propose(data);
+      if (!result.ok) this.#sim.verdicts.count(`refused: ${result.reason}`);
+      else this.pendingProposals.set(result.index, { term: result.term, id });
     });
   }
 
   /** A follower forwards the read to its leader. The request may arrive much later, even across a partition. */
   read(id: number): void {
-    const world = this.#world;
-    const floor = world.appliedMax;
+    const sim = this.#sim;
+    const minIndex = sim.appliedMax;
     this.input(({ leader = this.id }) => {
       if (leader === this.id) {
-        this.#askCore(id, floor);
+        this.#requestRead(id, minIndex);
         return;
       }
-      const delayMs = world.network.healed ? 0 : questionMsMax * this.#prng.next() ** 4;
-      world.at(world.now + delayMs, () => {
-        const asked = world.member(leader);
-        asked.input(() => asked.#askCore(id, floor, this.id));
+      const delayMs = sim.network.healed ? 0 : readRequestDelayMsMax * this.#prng.next() ** 4;
+      sim.at(sim.now + delayMs, () => {
+        const leaderMember = sim.member(leader);
+        leaderMember.input(() => leaderMember.#requestRead(id, minIndex, this.id));
       });
     });
   }
 
-  #askCore(id: number, floor: number, askedBy?: NodeId): void {
-    if (this.core?.requestRead(id, askedBy).ok !== true) return;
-    this.pendingReads.set(id, { floor });
-    if (askedBy !== undefined) this.#world.verdicts.count('reads of followers');
+  #requestRead(id: number, minIndex: number, requester?: NodeId): void {
+    if (this.core?.requestRead(id, requester).ok !== true) return;
+    this.pendingReads.set(id, { floor: minIndex });
+    if (requester !== undefined) this.#sim.verdicts.count('reads of followers');
   }
 
-  #planTick(): void {
-    const { tickMs } = this.#world.options;
-    const { life } = this;
+  #scheduleTicks(): void {
+    const { tickMs } = this.#sim.options;
+    const { life: incarnation } = this;
     // Members' clocks run at slightly different rates and are not in phase.
     const rate = 0.8 + 0.4 * this.#prng.next();
-    const next = (): void => {
-      if (life !== this.life) return;
+    const onTick = (): void => {
+      if (incarnation !== this.life) return;
       if (!this.paused) this.input((core) => core.tick());
-      this.#world.at(this.#world.now + tickMs * rate, next);
+      this.#sim.at(this.#sim.now + tickMs * rate, onTick);
     };
-    this.#world.at(this.#world.now + tickMs * this.#prng.next(), next);
+    this.#sim.at(this.#sim.now + tickMs * this.#prng.next(), onTick);
   }
 
-  #planTurn(delay: number): void {
-    if (this.#turnPlanned) return;
-    this.#turnPlanned = true;
-    const { life } = this;
-    this.#world.at(this.#world.now + delay, () => {
-      if (life !== this.life) return;
-      this.#turnPlanned = false;
-      if (this.paused) this.#held.push(() => this.#turn());
-      else this.#turn();
+  #scheduleProcessing(delay: number): void {
+    if (this.#isProcessingScheduled) return;
+    this.#isProcessingScheduled = true;
+    const { life: incarnation } = this;
+    this.#sim.at(this.#sim.now + delay, () => {
+      if (incarnation !== this.life) return;
+      this.#isProcessingScheduled = false;
+      if (this.paused) this.#deferred.push(() => this.#processReadys());
+      else this.#processReadys();
     });
   }
 
-  #turn(): void {
-    let readys = 0;
+  #processReadys(): void {
+    let readyCount = 0;
     while (this.core?.hasReady() === true) {
-      readys += 1;
-      if (readys > 10_000) throw new Violation('the host gets rest', `${this.id} is never ready`);
-      this.#handle(this.core, this.core.ready());
+      readyCount += 1;
+      if (readyCount > 10_000)
+        throw new Violation('the host gets rest', `${this.id} is never ready`);
+      this.#handleReady(this.core, this.core.ready());
     }
   }
 
-  #handle(core: RaftNode, ready: Ready): void {
-    const { judge, verdicts } = this.#world;
-    judge.readied(this.view!, core, ready);
-    this.#world.note(ready.number);
+  #handleReady(core: RaftNode, ready: Ready): void {
+    const { judge: checker, verdicts } = this.#sim;
+    checker.readied(this.view!, core, ready);
+    this.#sim.note(ready.number);
     const snapshot = ready.snapshot === undefined ? undefined : this.#restore(ready.snapshot);
     this.#send(ready.messages);
-    const saved = this.disk.save(ready, snapshot);
+    const isSaved = this.disk.save(ready, snapshot);
     for (const entry of ready.committed) this.#apply(entry);
     for (const { id, index } of ready.reads) {
-      const floor = this.pendingReads.get(id)?.floor ?? Infinity;
+      const minIndex = this.pendingReads.get(id)?.floor ?? Infinity;
       this.pendingReads.delete(id);
       verdicts.count('reads');
-      const rule = 'reads are linearizable';
-      verdicts.expect(index >= floor, rule, () => `${this.id}: ${index}, ${floor} was answered`);
+      const invariant = 'reads are linearizable';
+      verdicts.expect(
+        index >= minIndex,
+        invariant,
+        () => `${this.id}: ${index}, ${minIndex} was answered`,
+      );
     }
     for (const { id } of ready.failedReads) {
-      const open = this.pendingReads.delete(id);
-      verdicts.expect(open, 'a read ends once', () => `${this.id}: read ${id}`);
+      const wasPending = this.pendingReads.delete(id);
+      verdicts.expect(wasPending, 'a read ends once', () => `${this.id}: read ${id}`);
     }
-    if (ready.wake !== undefined) this.#planWake(ready.wake.afterMs, ready.wake.token);
-    if (!saved) return;
+    if (ready.wake !== undefined) this.#scheduleWake(ready.wake.afterMs, ready.wake.token);
+    if (!isSaved) return;
     core.saved(ready.number);
     this.#send(ready.messagesAfterSave);
   }
 
   #send(messages: readonly Message[]): void {
-    const { judge, verdicts, network } = this.#world;
+    const { judge: checker, verdicts, network } = this.#sim;
     for (const message of messages) {
-      judge.sent(this.view!, message);
+      checker.sent(this.view!, message);
       const isSnapshot = message.kind === 'snapshot';
       const snapshot = isSnapshot ? this.#snapshots.get(message.meta.index) : undefined;
       const exists = !isSnapshot || snapshot !== undefined;
       verdicts.expect(exists, 'a snapshot that is sent exists', () => this.id);
-      const arrived = network.send({ message, snapshot });
-      if (isSnapshot) this.#planReport(message.to, arrived);
+      const delivered = network.send({ message, snapshot });
+      if (isSnapshot) this.#scheduleSnapshotReport(message.to, delivered);
     }
   }
 
@@ -244,24 +249,25 @@ export class Member {
     });
   }
 
-  #planReport(to: NodeId, arrived: boolean): void {
-    const { life } = this;
-    const lies = !this.#world.network.healed && this.#prng.next() < 0.1;
-    this.#world.at(this.#world.now + 40 * this.#prng.next(), () => {
-      if (life === this.life) this.input((core) => core.reportSnapshot(to, arrived !== lies));
+  #scheduleSnapshotReport(to: NodeId, delivered: boolean): void {
+    const { life: incarnation } = this;
+    const misreports = !this.#sim.network.healed && this.#prng.next() < 0.1;
+    this.#sim.at(this.#sim.now + 40 * this.#prng.next(), () => {
+      if (incarnation === this.life)
+        this.input((core) => core.reportSnapshot(to, delivered !== misreports));
     });
   }
 
-  #planWake(afterMs: number, token: number): void {
-    const { life } = this;
-    this.#world.at(this.#world.now + afterMs, () => {
-      if (life === this.life) this.input((core) => core.wake(token));
+  #scheduleWake(afterMs: number, token: number): void {
+    const { life: incarnation } = this;
+    this.#sim.at(this.#sim.now + afterMs, () => {
+      if (incarnation === this.life) this.input((core) => core.wake(token));
     });
   }
 
-  #keep(snapshot: StoredSnapshot): void {
+  #storeSnapshot(snapshot: StoredSnapshot): void {
     this.#snapshots.set(snapshot.meta.index, snapshot);
-    if (this.#snapshots.size <= snapshotsKept) return;
+    if (this.#snapshots.size <= snapshotsMax) return;
     for (const index of this.#snapshots.keys()) {
       if (index === this.disk.snapshot?.meta.index || index === snapshot.meta.index) continue;
       this.#snapshots.delete(index);
@@ -272,31 +278,31 @@ export class Member {
   #restore(meta: SnapshotMeta): StoredSnapshot {
     const snapshot = this.#snapshots.get(meta.index);
     if (snapshot === undefined) throw new Violation('snapshots come with bytes', this.id);
-    this.#reach(meta.index, snapshot.state);
+    this.#setState(meta.index, snapshot.state);
     this.#voters = new Set(meta.voters);
     this.#learners = new Set(meta.learners ?? []);
-    this.#sinceSnapshot = 0;
+    this.#entriesSinceSnapshot = 0;
     return snapshot;
   }
 
   /** Records that the state machine has reached `index`. Its state is the hash of the log up to that index. */
-  #reach(index: number, state: number): void {
-    const { judge, verdicts } = this.#world;
-    const same = judge.committed[index]?.chain === state;
-    const rule = 'state machine safety';
-    verdicts.expect(same, rule, () => `${this.id} has another state at ${index}`);
+  #setState(index: number, state: number): void {
+    const { judge: checker, verdicts } = this.#sim;
+    const matches = checker.committed[index]?.chain === state;
+    const invariant = 'state machine safety';
+    verdicts.expect(matches, invariant, () => `${this.id} has another state at ${index}`);
     this.#state = state;
-    this.#world.appliedMax = Math.max(this.#world.appliedMax, index);
+    this.#sim.appliedMax = Math.max(this.#sim.appliedMax, index);
   }
 
   #apply(entry: Entry): void {
-    this.#reach(entry.index, extend(this.#state, entry));
+    this.#setState(entry.index, extend(this.#state, entry));
     const pending = this.pendingProposals.get(entry.index);
     this.pendingProposals.delete(entry.index);
-    if (pending?.term === entry.term) this.#world.acknowledged(pending.id, entry.index);
+    if (pending?.term === entry.term) this.#sim.acknowledged(pending.id, entry.index);
     if (entry.change !== undefined) this.#applyChange(entry.change);
-    this.#sinceSnapshot += 1;
-    if (this.#sinceSnapshot >= this.#world.options.snapshotEvery) this.#takeSnapshot(entry);
+    this.#entriesSinceSnapshot += 1;
+    if (this.#entriesSinceSnapshot >= this.#sim.options.snapshotEvery) this.#takeSnapshot(entry);
   }
 
   #applyChange(change: MembershipChange): void {
@@ -305,31 +311,31 @@ export class Member {
     if (kind === 'remove') this.#voters.delete(node);
     else if (kind === 'add') this.#voters.add(node);
     else if (kind === 'addLearner') this.#learners.add(node);
-    this.#world.membershipApplied(this, change);
+    this.#sim.membershipApplied(this, change);
   }
 
   #takeSnapshot({ index, term }: Entry): void {
     if (this.#snapshotting) return;
     this.#snapshotting = true;
-    this.#sinceSnapshot = 0;
+    this.#entriesSinceSnapshot = 0;
     const learners = [...this.#learners].sort();
     const voters = [...this.#voters].sort();
     const meta = { index, term, voters, ...(learners.length === 0 ? {} : { learners }) };
     const snapshot = { meta, state: this.#state };
-    const { life } = this;
-    this.#world.at(this.#world.now + 30 * this.#prng.next(), () => {
-      if (life !== this.life) return;
+    const { life: incarnation } = this;
+    this.#sim.at(this.#sim.now + 30 * this.#prng.next(), () => {
+      if (incarnation !== this.life) return;
       this.#snapshotting = false;
-      if ((this.disk.snapshot?.meta.index ?? 0) >= index || this.#newestKnown() > index) return;
-      const keepFrom = Math.max(1, index - this.#world.options.keepEntries + 1);
+      if ((this.disk.snapshot?.meta.index ?? 0) >= index || this.#firstLogIndex() > index) return;
+      const keepFrom = Math.max(1, index - this.#sim.options.keepEntries + 1);
       this.disk.compact(snapshot, keepFrom);
-      this.#keep(snapshot);
+      this.#storeSnapshot(snapshot);
       this.input((core) => core.compact(meta, keepFrom));
     });
   }
 
   /** Reflects an installed snapshot, which may be newer than the one on disk while it is being saved. */
-  #newestKnown(): number {
+  #firstLogIndex(): number {
     return Math.max(0, this.core?.status().firstIndex ?? 0);
   }
 }

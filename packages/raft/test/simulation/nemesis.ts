@@ -9,37 +9,37 @@ import type { World } from './world.js';
 const noBytes = new Uint8Array(0);
 
 export class Nemesis {
-  readonly #world: World;
+  readonly #sim: World;
   readonly #prngs: Readonly<Record<FaultKind, Prng>>;
-  #ended = false;
+  #isHealed = false;
 
-  constructor(world: World) {
-    this.#world = world;
+  constructor(sim: World) {
+    this.#sim = sim;
     this.#prngs = Object.fromEntries(
-      faultKinds.map((kind) => [kind, world.prng.fork(`fault ${kind}`)]),
+      faultKinds.map((kind) => [kind, sim.prng.fork(`fault ${kind}`)]),
     ) as Record<FaultKind, Prng>;
   }
 
   start(): void {
     for (const kind of faultKinds) {
-      const meanMs = this.#world.options.everyMs[kind];
+      const meanMs = this.#sim.options.everyMs[kind];
       if (meanMs === Infinity || kind === 'leaderLost') continue;
       const prng = this.#prngs[kind];
-      const next = (): void => {
-        if (this.#ended) return;
-        this.#world.verdicts.count(`fault ${kind}`);
+      const injectNext = (): void => {
+        if (this.#isHealed) return;
+        this.#sim.verdicts.count(`fault ${kind}`);
         this.#inject(kind, prng);
-        this.#world.at(this.#world.now + meanMs * 2 * prng.next(), next);
+        this.#sim.at(this.#sim.now + meanMs * 2 * prng.next(), injectNext);
       };
-      this.#world.at(meanMs * 2 * prng.next(), next);
+      this.#sim.at(meanMs * 2 * prng.next(), injectNext);
     }
   }
 
   /** Heals all faults, so that members run and messages arrive. */
   heal(): void {
-    this.#ended = true;
-    this.#world.network.heal();
-    for (const member of this.#world.members) {
+    this.#isHealed = true;
+    this.#sim.network.heal();
+    for (const member of this.#sim.members) {
       member.disk.slowUntil = 0;
       if (member.paused) member.resume();
       if (member.core === undefined && !member.stopped) member.start();
@@ -47,33 +47,33 @@ export class Nemesis {
   }
 
   #inject(kind: FaultKind, prng: Prng): void {
-    const { members, network, leader } = this.#world;
+    const { members, network, leader } = this.#sim;
     const victim = members[prng.below(members.length)]!;
-    const lasting = 20 + 500 * prng.next() * prng.next();
+    const durationMs = 20 + 500 * prng.next() * prng.next();
     switch (kind) {
       case 'crash':
-        this.#crash(prng.next() < 0.4 && leader !== undefined ? leader : victim, lasting, prng);
+        this.#crash(prng.next() < 0.4 && leader !== undefined ? leader : victim, durationMs, prng);
         break;
       case 'crashAll':
-        for (const member of members) this.#crash(member, lasting * prng.next(), prng);
+        for (const member of members) this.#crash(member, durationMs * prng.next(), prng);
         break;
       case 'pause':
-        this.#pause(prng.next() < 0.5 && leader !== undefined ? leader : victim, lasting);
+        this.#pause(prng.next() < 0.5 && leader !== undefined ? leader : victim, durationMs);
         break;
       case 'partition':
-        this.#partition(prng, lasting);
+        this.#partition(prng, durationMs);
         break;
       case 'oneWay': {
         const other = members[prng.below(members.length)]!;
         network.cut(victim.id, other.id);
-        this.#later(lasting, () => network.join(victim.id, other.id));
+        this.#scheduleUnlessHealed(durationMs, () => network.join(victim.id, other.id));
         break;
       }
       case 'isolateLeader':
-        if (leader !== undefined) this.#isolate(leader, prng, lasting);
+        if (leader !== undefined) this.#isolate(leader, prng, durationMs);
         break;
       case 'slowDisk':
-        victim.disk.slowUntil = this.#world.now + lasting;
+        victim.disk.slowUntil = this.#sim.now + durationMs;
         break;
       case 'membership':
         this.#changeMembership(prng.next() < 0.25 && leader !== undefined ? leader : victim, prng);
@@ -98,58 +98,59 @@ export class Nemesis {
     }
   }
 
-  #crash(member: Member, lasting: number, prng: Prng): void {
+  #crash(member: Member, durationMs: number, prng: Prng): void {
     if (member.core === undefined) return;
     const { id } = member;
     member.crash();
-    this.#later(lasting, () => {
+    this.#scheduleUnlessHealed(durationMs, () => {
       if (member.core === undefined && !member.stopped) member.start();
     });
-    if (this.#world.options.everyMs.leaderLost === Infinity) return;
+    if (this.#sim.options.everyMs.leaderLost === Infinity) return;
     // The other members soon notice the crash, because their connections are reset and reconnecting
     // is refused.
-    for (const other of this.#world.members) {
+    for (const other of this.#sim.members) {
       if (other === member) continue;
-      this.#later(5 * prng.next(), () => other.input((core) => core.leaderLost(id)));
+      this.#scheduleUnlessHealed(5 * prng.next(), () => other.input((core) => core.leaderLost(id)));
     }
   }
 
-  #pause(member: Member, lasting: number): void {
+  #pause(member: Member, durationMs: number): void {
     if (member.core === undefined || member.paused) return;
     member.paused = true;
-    const { life } = member;
-    this.#later(lasting, () => {
-      if (member.paused && life === member.life) member.resume();
+    const { life: incarnation } = member;
+    this.#scheduleUnlessHealed(durationMs, () => {
+      if (member.paused && incarnation === member.life) member.resume();
     });
   }
 
-  #partition(prng: Prng, lasting: number): void {
-    const { members, network } = this.#world;
-    const side = members.map(() => prng.next() < 0.5);
+  #partition(prng: Prng, durationMs: number): void {
+    const { members, network } = this.#sim;
+    const sides = members.map(() => prng.next() < 0.5);
     const cuts: [Member, Member][] = [];
     for (const [i, from] of members.entries()) {
-      for (const [j, to] of members.entries()) if (side[i] !== side[j]) cuts.push([from, to]);
+      for (const [j, to] of members.entries()) if (sides[i] !== sides[j]) cuts.push([from, to]);
     }
     for (const [from, to] of cuts) network.cut(from.id, to.id);
-    this.#later(lasting, () => {
+    this.#scheduleUnlessHealed(durationMs, () => {
       for (const [from, to] of cuts) network.join(from.id, to.id);
     });
   }
 
   /** Isolates the leader in one or both directions. Its incoming messages may be delayed instead. */
-  #isolate(leader: Member, prng: Prng, lasting: number): void {
-    const { members, network } = this.#world;
+  #isolate(leader: Member, prng: Prng, durationMs: number): void {
+    const { members, network } = this.#sim;
     const others = members.filter((member) => member !== leader && prng.next() < 0.9);
-    const mute = prng.next() < 0.7;
-    const deaf = prng.next() < 0.5;
-    const clogged = !deaf && prng.next() < 0.7;
+    const cutsOutgoing = prng.next() < 0.7;
+    const cutsIncoming = prng.next() < 0.5;
+    const delaysIncoming = !cutsIncoming && prng.next() < 0.7;
     for (const { id } of others) {
       // Let the last heartbeats through, so that their replies can arrive late.
-      if (mute) this.#later(20 * prng.next(), () => network.cut(leader.id, id));
-      if (deaf) network.cut(id, leader.id);
-      if (clogged) network.clog(id, leader.id, this.#world.now + lasting * prng.next());
+      if (cutsOutgoing)
+        this.#scheduleUnlessHealed(20 * prng.next(), () => network.cut(leader.id, id));
+      if (cutsIncoming) network.cut(id, leader.id);
+      if (delaysIncoming) network.clog(id, leader.id, this.#sim.now + durationMs * prng.next());
     }
-    this.#later(lasting + 20, () => {
+    this.#scheduleUnlessHealed(durationMs + 20, () => {
       for (const { id } of others) {
         network.join(leader.id, id);
         network.join(id, leader.id);
@@ -158,25 +159,25 @@ export class Nemesis {
   }
 
   #changeMembership(member: Member, prng: Prng): void {
-    const { leader, verdicts } = this.#world;
+    const { leader, verdicts } = this.#sim;
     leader?.input((core) => {
       const [learner] = core.learners;
       const node = learner !== undefined && prng.next() < 0.6 ? learner : member.id;
       const isLearner = core.learners.has(node);
       // A learner is promoted or removed. A new member joins as either a learner or a voter.
-      const joins = isLearner || prng.next() < 0.5 ? 'add' : 'addLearner';
-      const leaves = core.voters.has(node) || (isLearner && prng.next() < 0.3);
-      const kind = prng.next() < 0.1 ? 'update' : leaves ? 'remove' : joins;
-      const answer = core.proposeMembership({ kind, node, context: noBytes });
-      if (!answer.ok) verdicts.count(`refused: ${answer.reason}`);
+      const addKind = isLearner || prng.next() < 0.5 ? 'add' : 'addLearner';
+      const isRemoval = core.voters.has(node) || (isLearner && prng.next() < 0.3);
+      const kind = prng.next() < 0.1 ? 'update' : isRemoval ? 'remove' : addKind;
+      const result = core.proposeMembership({ kind, node, context: noBytes });
+      if (!result.ok) verdicts.count(`refused: ${result.reason}`);
       else if (isLearner && kind === 'add') verdicts.count('learners promoted');
       else if (kind === 'addLearner') verdicts.count('learners added');
     });
   }
 
-  #later(delay: number, run: () => void): void {
-    this.#world.at(this.#world.now + delay, () => {
-      if (!this.#ended) run();
+  #scheduleUnlessHealed(delay: number, run: () => void): void {
+    this.#sim.at(this.#sim.now + delay, () => {
+      if (!this.#isHealed) run();
     });
   }
 }

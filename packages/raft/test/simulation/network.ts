@@ -15,15 +15,15 @@ export type NetworkHost = {
   deliver(packet: Packet): void;
 };
 
-const rememberedMax = 64;
+const replayBufferMax = 64;
 
 export class Network {
   readonly #host: NetworkHost;
   readonly #options: SimOptions['network'];
-  readonly #cut = new Set<string>();
-  readonly #clogged = new Map<string, number>();
+  readonly #cutLinks = new Set<string>();
+  readonly #cloggedUntil = new Map<string, number>();
   readonly #lastArrival = new Map<string, number>();
-  readonly #old: Packet[] = [];
+  readonly #replayBuffer: Packet[] = [];
   healed = false;
 
   constructor(host: NetworkHost, options: SimOptions['network']) {
@@ -32,72 +32,73 @@ export class Network {
   }
 
   cut(from: NodeId, to: NodeId): void {
-    this.#cut.add(`${from}>${to}`);
+    this.#cutLinks.add(`${from}>${to}`);
   }
 
   join(from: NodeId, to: NodeId): void {
-    this.#cut.delete(`${from}>${to}`);
+    this.#cutLinks.delete(`${from}>${to}`);
   }
 
   /** Holds back the messages sent before `time`, and delivers them together afterward. */
   clog(from: NodeId, to: NodeId, time: number): void {
-    this.#clogged.set(`${from}>${to}`, time);
+    this.#cloggedUntil.set(`${from}>${to}`, time);
   }
 
   /** From now on, every message arrives and none is replayed. */
   heal(): void {
     this.healed = true;
-    this.#cut.clear();
-    this.#clogged.clear();
+    this.#cutLinks.clear();
+    this.#cloggedUntil.clear();
   }
 
   /** Returns false if the packet is dropped. */
   send(packet: Packet): boolean {
     const { from, to } = packet.message;
     const link = `${from}>${to}`;
-    if (this.#cut.has(link)) return false;
+    if (this.#cutLinks.has(link)) return false;
     const { prng } = this.#host;
     if (this.healed) {
-      this.#arrive(packet, link, this.#options.delayMs);
+      this.#scheduleDelivery(packet, link, this.#options.delayMs);
       return true;
     }
     const { loss, duplicate, replay } = this.#options;
-    if (replay > 0) this.#replay(packet, replay);
+    if (replay > 0) this.#maybeReplay(packet, replay);
     if (loss > 0 && prng.next() < loss) return false;
-    this.#arrive(packet, link, this.#delay());
-    if (duplicate > 0 && prng.next() < duplicate) this.#arrive(packet, link, this.#delay());
+    this.#scheduleDelivery(packet, link, this.#randomDelay());
+    if (duplicate > 0 && prng.next() < duplicate)
+      this.#scheduleDelivery(packet, link, this.#randomDelay());
     return true;
   }
 
-  #delay(): number {
+  #randomDelay(): number {
     const { delayMs, tailMs } = this.#options;
     const { prng } = this.#host;
     return delayMs * (0.5 + prng.next()) - (tailMs > 0 ? Math.log(1 - prng.next()) * tailMs : 0);
   }
 
-  #arrive(packet: Packet, link: string, delay: number): void {
+  #scheduleDelivery(packet: Packet, link: string, delay: number): void {
     const now = this.#host.now();
-    let at = Math.max(now, this.#clogged.get(link) ?? 0) + delay;
+    let arrivalTime = Math.max(now, this.#cloggedUntil.get(link) ?? 0) + delay;
     if (!this.#options.reorder || this.healed) {
-      at = Math.max(at, this.#lastArrival.get(link) ?? 0);
-      this.#lastArrival.set(link, at);
+      arrivalTime = Math.max(arrivalTime, this.#lastArrival.get(link) ?? 0);
+      this.#lastArrival.set(link, arrivalTime);
     }
-    this.#host.at(at, () => {
+    this.#host.at(arrivalTime, () => {
       // Cutting a link also drops the packets in flight.
-      if (!this.#cut.has(link)) this.#host.deliver(packet);
+      if (!this.#cutLinks.has(link)) this.#host.deliver(packet);
     });
   }
 
-  #replay(packet: Packet, share: number): void {
+  #maybeReplay(packet: Packet, probability: number): void {
     const { prng } = this.#host;
-    if (this.#old.length < rememberedMax) this.#old.push(packet);
-    else if (prng.next() < 0.3) this.#old[prng.below(rememberedMax)] = packet;
-    if (prng.next() >= share) return;
-    const again = this.#old[prng.below(this.#old.length)]!;
-    const { from, to } = again.message;
-    const at = this.#host.now() + this.#delay();
-    this.#host.at(at, () => {
-      if (!this.healed && !this.#cut.has(`${from}>${to}`)) this.#host.deliver(again);
+    if (this.#replayBuffer.length < replayBufferMax) this.#replayBuffer.push(packet);
+    else if (prng.next() < 0.3) this.#replayBuffer[prng.below(replayBufferMax)] = packet;
+    if (prng.next() >= probability) return;
+    const replayed = this.#replayBuffer[prng.below(this.#replayBuffer.length)]!;
+    const { from, to } = replayed.message;
+    const arrivalTime = this.#host.now() + this.#randomDelay();
+    this.#host.at(arrivalTime, () => {
+      if (!this.healed && !this.#cutLinks.has(`${from}>${to}`)) this.#host.deliver(replayed);
     });
   }
 }

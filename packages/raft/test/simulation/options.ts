@@ -71,9 +71,9 @@ const meanMs: Readonly<Record<FaultKind, number>> = {
 };
 
 export function drawOptions(prng: Prng): SimOptions {
-  const chance = (share: number): boolean => prng.next() < share;
+  const chance = (probability: number): boolean => prng.next() < probability;
   const pick = <T>(values: readonly T[]): T => values[prng.below(values.length)]!;
-  const maybe = (share: number, value: number): number => (chance(share) ? value : 0);
+  const maybe = (probability: number, value: number): number => (chance(probability) ? value : 0);
   const everyMs = Object.fromEntries(
     faultKinds.map((kind) => [kind, chance(0.4) ? meanMs[kind] * (0.5 + prng.next()) : Infinity]),
   ) as Record<FaultKind, number>;

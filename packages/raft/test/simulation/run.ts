@@ -16,22 +16,26 @@ export type Outcome = {
 export function runSeed(
   seed: number,
   core: Core,
-  change?: (drawn: SimOptions) => SimOptions,
+  adjustOptions?: (base: SimOptions) => SimOptions,
 ): Outcome {
-  const world = new World({ seed, core, ...(change === undefined ? {} : { change }) });
+  const sim = new World({
+    seed,
+    core,
+    ...(adjustOptions === undefined ? {} : { change: adjustOptions }),
+  });
   let failure: Error | undefined;
   try {
-    world.run();
+    sim.run();
   } catch (error) {
     // Report the violated invariant in preference to any error that it caused.
-    failure = world.verdicts.first ?? (error instanceof Error ? error : new Error(String(error)));
+    failure = sim.verdicts.first ?? (error instanceof Error ? error : new Error(String(error)));
   }
-  const { trace, events, now: virtualMs } = world;
-  return { seed, trace, events, virtualMs, counts: world.verdicts.counts, failure };
+  const { trace, events, now: virtualMs } = sim;
+  return { seed, trace, events, virtualMs, counts: sim.verdicts.counts, failure };
 }
 
 /** Formats a failed seed, with the command that replays it. */
 export function replayLine({ seed, failure }: Outcome): string {
-  const what = failure instanceof Violation ? failure.message : (failure?.stack ?? '');
-  return `seed ${seed}: ${what}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/raft/test/simulation`;
+  const description = failure instanceof Violation ? failure.message : (failure?.stack ?? '');
+  return `seed ${seed}: ${description}\n  CORRAL_SIM_SEED=${seed} npx vitest run packages/raft/test/simulation`;
 }

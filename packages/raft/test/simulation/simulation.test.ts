@@ -5,12 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { RaftNode } from '../../src/index.js';
 import { replayLine, runSeed } from './run.js';
 
-const single = process.env['CORRAL_SIM_SEED'];
-const seeds = Number(process.env['CORRAL_SIM_SEEDS'] ?? 200);
+const singleSeed = process.env['CORRAL_SIM_SEED'];
+const seedCount = Number(process.env['CORRAL_SIM_SEEDS'] ?? 200);
 const shards = 4;
 
 /** Events that must occur across the seeds. Otherwise the simulation covers less than it claims. */
-const sometimes = [
+const requiredEvents = [
   'elections',
   'committed entries',
   'overwritten entries',
@@ -24,8 +24,8 @@ const sometimes = [
 ];
 
 describe('Raft cluster simulation', () => {
-  if (single === undefined) manySeeds();
-  else oneSeed(Number(single));
+  if (singleSeed === undefined) defineShardedTests();
+  else defineSingleSeedTest(Number(singleSeed));
 
   it('produces the same trace for the same seed', () => {
     for (let seed = 1; seed <= 20; seed += 1) {
@@ -43,31 +43,32 @@ describe('Raft cluster simulation', () => {
   });
 });
 
-function manySeeds(): void {
+function defineShardedTests(): void {
   const totals = new Map<string, number>();
 
   it.each(Array.from({ length: shards }, (_, shard) => shard))(
-    `stays safe under faults and recovers after them (${seeds} seeds, shard %i of ${shards})`,
-    { timeout: 60_000 + seeds * 100 },
+    `stays safe under faults and recovers after them (${seedCount} seeds, shard %i of ${shards})`,
+    { timeout: 60_000 + seedCount * 100 },
     (shard) => {
-      for (let seed = 1 + shard; seed <= seeds; seed += shards) {
+      for (let seed = 1 + shard; seed <= seedCount; seed += shards) {
         const outcome = runSeed(seed, RaftNode);
 
         expect(outcome.failure, replayLine(outcome)).toBe(undefined);
 
-        for (const [what, n] of outcome.counts) totals.set(what, (totals.get(what) ?? 0) + n);
+        for (const [event, count] of outcome.counts)
+          totals.set(event, (totals.get(event) ?? 0) + count);
       }
     },
   );
 
   it('covers all required events', () => {
-    const missing = sometimes.filter((what) => (totals.get(what) ?? 0) < seeds / 20);
+    const missing = requiredEvents.filter((event) => (totals.get(event) ?? 0) < seedCount / 20);
 
     expect(missing, JSON.stringify(Object.fromEntries(totals))).toEqual([]);
   });
 }
 
-function oneSeed(seed: number): void {
+function defineSingleSeedTest(seed: number): void {
   it(`stays safe under faults and recovers after them (seed ${seed})`, () => {
     const outcome = runSeed(seed, RaftNode);
 

@@ -4,20 +4,20 @@ import type { Member } from './member.js';
 import type { World } from './world.js';
 
 export class Workload {
-  readonly #world: World;
+  readonly #sim: World;
   readonly #prng: Prng;
   #lastId = 0;
-  #ended = false;
+  #isStopped = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#prng = world.prng.fork('workload');
+  constructor(sim: World) {
+    this.#sim = sim;
+    this.#prng = sim.prng.fork('workload');
   }
 
   start(): void {
-    const { proposeEveryMs, readEveryMs } = this.#world.options;
+    const { proposeEveryMs, readEveryMs } = this.#sim.options;
     this.#every(proposeEveryMs, () => this.#propose());
-    this.#every(readEveryMs, () => this.#target()?.read(this.#nextId()));
+    this.#every(readEveryMs, () => this.#pickTarget()?.read(this.#nextId()));
   }
 
   /**
@@ -26,43 +26,43 @@ export class Workload {
    * happened.
    */
   startMarker(): () => boolean {
-    this.#ended = true;
-    const tried: number[] = [];
-    const isDone = (): boolean => tried.some((id) => this.#world.isAcknowledged(id));
-    const again = (): void => {
+    this.#isStopped = true;
+    const proposalIds: number[] = [];
+    const isDone = (): boolean => proposalIds.some((id) => this.#sim.isAcknowledged(id));
+    const attempt = (): void => {
       if (isDone()) return;
-      tried.push(this.#propose());
-      this.#world.leader?.read(this.#nextId());
-      this.#world.at(this.#world.now + 100, again);
+      proposalIds.push(this.#propose());
+      this.#sim.leader?.read(this.#nextId());
+      this.#sim.at(this.#sim.now + 100, attempt);
     };
-    again();
+    attempt();
     return isDone;
   }
 
   #every(meanMs: number, run: () => void): void {
-    const next = (): void => {
-      if (this.#ended) return;
+    const runNext = (): void => {
+      if (this.#isStopped) return;
       run();
-      this.#world.at(this.#world.now + meanMs * 2 * this.#prng.next(), next);
+      this.#sim.at(this.#sim.now + meanMs * 2 * this.#prng.next(), runNext);
     };
-    this.#world.at(meanMs * this.#prng.next(), next);
+    this.#sim.at(meanMs * this.#prng.next(), runNext);
   }
 
-  #target(): Member | undefined {
-    const { members } = this.#world;
+  #pickTarget(): Member | undefined {
+    const { members } = this.#sim;
     // Several members may believe that they are the leader, and each of them has clients.
-    const leading = members.filter((member) => member.leads);
-    if (this.#prng.next() < 0.8 && leading.length > 0) {
-      return leading[this.#prng.below(leading.length)];
+    const leaders = members.filter((member) => member.leads);
+    if (this.#prng.next() < 0.8 && leaders.length > 0) {
+      return leaders[this.#prng.below(leaders.length)];
     }
     return members[this.#prng.below(members.length)];
   }
 
   #propose(): number {
     const id = this.#nextId();
-    const data = new Uint8Array(this.#world.options.commandBytes);
+    const data = new Uint8Array(this.#sim.options.commandBytes);
     new DataView(data.buffer).setUint32(0, id);
-    this.#target()?.propose(id, data);
+    this.#pickTarget()?.propose(id, data);
     return id;
   }
 

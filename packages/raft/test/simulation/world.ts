@@ -17,12 +17,12 @@ import { Workload } from './workload.js';
 
 export type Core = typeof RaftNode;
 
-export type WorldOptions = {
+export type SimulationParams = {
   readonly seed: number;
   /** The core under test, either the real one or one with a planted bug. */
   readonly core: Core;
   /** Adjusts the options that the seed has chosen. */
-  readonly change?: (drawn: SimOptions) => SimOptions;
+  readonly change?: (base: SimOptions) => SimOptions;
 };
 
 type SimEvent = Timed & { readonly run: () => void };
@@ -45,16 +45,16 @@ export class World {
   trace = 0;
   events = 0;
   readonly #heap = new EventHeap<SimEvent>();
-  readonly #byId = new Map<NodeId, Member>();
+  readonly #membersById = new Map<NodeId, Member>();
   /** Log index of each acknowledged command, keyed by command ID. */
   readonly #acknowledged = new Map<number, number>();
   #acknowledgedMax = 0;
 
-  constructor({ seed, core, change }: WorldOptions) {
+  constructor({ seed, core, change: adjustOptions }: SimulationParams) {
     this.RaftNode = core;
     this.prng = seededPrng(seed);
-    const drawn = drawOptions(this.prng.fork('options'));
-    this.options = change === undefined ? drawn : change(drawn);
+    const base = drawOptions(this.prng.fork('options'));
+    this.options = adjustOptions === undefined ? base : adjustOptions(base);
     this.judge = new RaftJudge(this.verdicts, this.options.core);
     this.network = new Network(
       {
@@ -67,7 +67,7 @@ export class World {
     );
     const size = this.options.voters + this.options.spares;
     this.members = Array.from({ length: size }, (_, i) => new Member(this, `n${i + 1}`));
-    for (const member of this.members) this.#byId.set(member.id, member);
+    for (const member of this.members) this.#membersById.set(member.id, member);
     this.workload = new Workload(this);
     this.nemesis = new Nemesis(this);
   }
@@ -77,12 +77,12 @@ export class World {
   }
 
   /** Mixes a value into the trace hash, so that two runs of one seed can be compared. */
-  note(fact: number): void {
-    this.trace = mix(this.trace, fact);
+  note(value: number): void {
+    this.trace = mix(this.trace, value);
   }
 
   member(id: NodeId): Member {
-    return this.#byId.get(id)!;
+    return this.#membersById.get(id)!;
   }
 
   /** The leader with the highest term, if there is any leader. */
@@ -105,14 +105,14 @@ export class World {
   }
 
   membershipApplied(member: Member, { kind, node }: MembershipChange): void {
-    const changed = this.member(node);
+    const target = this.member(node);
     const isAdded = kind === 'add' || kind === 'addLearner';
-    if (isAdded && changed.stopped) changed.start();
-    if (kind !== 'remove' || member !== changed || !this.options.stopsRemoved) return;
-    const { life } = member;
+    if (isAdded && target.stopped) target.start();
+    if (kind !== 'remove' || member !== target || !this.options.stopsRemoved) return;
+    const { life: incarnation } = member;
     this.at(this.now + 100 + 3 * this.options.core.electionTicks * this.options.tickMs, () => {
       const core = this.leader?.core;
-      if (life !== member.life || core === undefined) return;
+      if (incarnation !== member.life || core === undefined) return;
       if (core.voters.has(node) || core.learners.has(node)) return;
       member.crash();
       member.stopped = true;
@@ -126,17 +126,17 @@ export class World {
     this.nemesis.start();
     this.#runUntil(this.options.faultyMs);
     this.nemesis.heal();
-    this.#demandProgress();
+    this.#checkLiveness();
   }
 
   #boot(): void {
-    const first = this.members.slice(0, this.options.voters);
-    const entries = first.map(({ id }, i): Entry => {
+    const initialMembers = this.members.slice(0, this.options.voters);
+    const entries = initialMembers.map(({ id }, i): Entry => {
       const change = { kind: 'add', node: id, context: noBytes } as const;
       return { index: i + 1, term: 1, kind: 'membership', data: noBytes, change };
     });
     this.judge.booted(entries);
-    for (const member of first) {
+    for (const member of initialMembers) {
       member.disk.hardState = { term: 1, vote: undefined, commit: entries.length };
       member.disk.entries = [...entries];
     }
@@ -166,25 +166,25 @@ export class World {
    * After healing, the cluster must elect one leader, bring all members to the same log, and
    * complete every request.
    */
-  #demandProgress(): void {
+  #checkLiveness(): void {
     const { electionTicks } = this.options.core;
     const timeoutMs = electionTicks * this.options.tickMs;
     // With a window of one small message, each entry takes a round trip and a sync.
     const deadline = this.now + 60 * timeoutMs + 1_000 + 120 * this.judge.committed.length;
-    const marker = this.workload.startMarker();
+    const isProbeDone = this.workload.startMarker();
     while (this.now < deadline) {
       this.#runUntil(this.now + timeoutMs);
-      if (this.#unsettled(marker) === undefined) break;
+      if (this.#findConvergenceProblem(isProbeDone) === undefined) break;
     }
-    const reason = this.#unsettled(marker);
+    const reason = this.#findConvergenceProblem(isProbeDone);
     if (reason !== undefined) throw new Violation('liveness', reason);
     const { term } = this.leader!.core!;
     const { preVote, checkQuorum } = this.options.core;
     // A removed member that keeps campaigning raises its term. Without PreVote and CheckQuorum, it
     // can depose any leader (4.2.3). With CheckQuorum alone, it can still do so once, when the
     // leader notifies it of its removal.
-    const nobodyLeaves = this.options.everyMs.membership === Infinity;
-    if (preVote || (checkQuorum && nobodyLeaves)) this.#runUntil(this.now + 5 * timeoutMs);
+    const hasFixedMembership = this.options.everyMs.membership === Infinity;
+    if (preVote || (checkQuorum && hasFixedMembership)) this.#runUntil(this.now + 5 * timeoutMs);
     if (this.leader?.core?.term !== term) {
       throw new Violation('stability', `the leader of term ${term} was deposed without a fault`);
     }
@@ -192,12 +192,12 @@ export class World {
   }
 
   /** Describes why the cluster has not converged, or returns undefined if it has. */
-  #unsettled(marker: () => boolean): string | undefined {
+  #findConvergenceProblem(isProbeDone: () => boolean): string | undefined {
     const leader = this.leader;
     if (leader?.core === undefined) return 'there is no leader';
     const { commit, voters, learners, term } = leader.core;
     if (!voters.has(leader.id)) return `${leader.id} is the leader but not a voter`;
-    if (!marker()) return 'a command is not acknowledged';
+    if (!isProbeDone()) return 'a command is not acknowledged';
     for (const id of [...voters, ...learners]) {
       const member = this.member(id);
       const core = member.core;

@@ -110,9 +110,9 @@ export class Bench {
   }
 
   /** Ticks until `isDone` returns true, at most `limit` times. Returns the number of ticks. */
-  tickUntil(done: () => boolean, limit = 100): number {
+  tickUntil(isDone: () => boolean, limit = 100): number {
     for (let ticks = 0; ticks <= limit; ticks += 1) {
-      if (done()) return ticks;
+      if (isDone()) return ticks;
       this.core.tick();
     }
     throw new Error(`condition not met after ${limit} ticks`);
@@ -139,11 +139,11 @@ export class Bench {
 
 /** Creates a leader in a new term, whose log is committed and replicated to all voters. */
 export function settledLeader(options: BenchOptions = {}): Bench {
-  const bench = new Bench(options);
-  const others = bench.core.status().voters.filter((id) => id !== 'a');
-  bench.lead(...others);
-  for (const from of others) bench.acknowledge(from, bench.core.status().lastIndex);
-  return bench;
+  const harness = new Bench(options);
+  const others = harness.core.status().voters.filter((id) => id !== 'a');
+  harness.lead(...others);
+  for (const from of others) harness.acknowledge(from, harness.core.status().lastIndex);
+  return harness;
 }
 
 export function grant(from: NodeId, term: Term, granted = true): Message {
@@ -175,9 +175,9 @@ export function askVote(
   from: NodeId,
   term: Term,
   last: readonly [index: number, term: Term],
-  more: { readonly preVote?: boolean; readonly transfer?: boolean } = {},
+  options: { readonly preVote?: boolean; readonly transfer?: boolean } = {},
 ): Message {
-  const { preVote = false, transfer = false } = more;
+  const { preVote = false, transfer = false } = options;
   const [lastIndex, lastTerm] = last;
   return { kind: 'voteRequest', from, to: 'a', term, preVote, lastIndex, lastTerm, transfer };
 }

@@ -13,146 +13,150 @@ import { Store } from '@corral/store';
 import type { CommandResult, Event, NodeView, WriteCommand } from '@corral/store';
 import { snapshotOf } from '../commands.js';
 
-export type StoryOptions = { readonly historyMax?: number };
+export type ScriptOptions = { readonly historyMax?: number };
 
 /** Runs the script and returns it with the recorded output replaced by the actual output. */
-export function runStory(text: string, options: StoryOptions = {}): string {
-  const runner = new StoryRunner(options);
+export function runStory(text: string, options: ScriptOptions = {}): string {
+  const runner = new ScriptRunner(options);
   const steps = text.trim().split(/\n\n+/);
   return `${steps.map((step) => runStep(runner, step)).join('\n\n')}\n`;
 }
 
-function runStep(runner: StoryRunner, step: string): string {
+function runStep(runner: ScriptRunner, step: string): string {
   const lines = step.split('\n');
-  const rule = lines.indexOf('----');
-  const head = rule < 0 ? lines : lines.slice(0, rule);
-  const commands = head.filter((line) => !line.startsWith('#'));
-  if (commands.length === 0) return head.join('\n');
-  const several = commands.length > 1;
-  const answers = commands.flatMap((line) => [
-    ...(several ? [`> ${line}`] : []),
+  const dividerIndex = lines.indexOf('----');
+  const inputLines = dividerIndex < 0 ? lines : lines.slice(0, dividerIndex);
+  const commands = inputLines.filter((line) => !line.startsWith('#'));
+  if (commands.length === 0) return inputLines.join('\n');
+  const hasSeveralCommands = commands.length > 1;
+  const output = commands.flatMap((line) => [
+    ...(hasSeveralCommands ? [`> ${line}`] : []),
     ...runner.run(line),
   ]);
-  return [...head, '----', ...answers].join('\n');
+  return [...inputLines, '----', ...output].join('\n');
 }
 
-class StoryRunner {
+class ScriptRunner {
   #store: Store;
-  readonly #options: StoryOptions;
+  readonly #options: ScriptOptions;
   readonly #closers = new Map<string, () => void>();
-  #heard: string[] = [];
+  #watchOutput: string[] = [];
 
-  constructor(options: StoryOptions) {
+  constructor(options: ScriptOptions) {
     this.#options = options;
-    this.#store = this.#fresh();
+    this.#store = this.#createStore();
   }
 
   run(line: string): string[] {
-    this.#heard = [];
-    const [verb = '', subject = '', ...words] = line.split(' ');
-    const answer = this.#answer(verb, subject, new Parameters(words));
-    return [...answer, ...this.#heard];
+    this.#watchOutput = [];
+    const [verb = '', subject = '', ...tokens] = line.split(' ');
+    const output = this.#execute(verb, subject, new CommandArgs(tokens));
+    return [...output, ...this.#watchOutput];
   }
 
-  #answer(verb: string, subject: string, given: Parameters): string[] {
+  #execute(verb: string, subject: string, args: CommandArgs): string[] {
     const store = this.#store;
     switch (verb) {
       case 'get':
         return [
-          ...printResult(
-            store.get(subject, { recursive: given.has('recursive'), sorted: given.has('sorted') }),
+          ...formatResult(
+            store.get(subject, { recursive: args.has('recursive'), sorted: args.has('sorted') }),
           ),
         ];
       case 'expire':
-        return store.expire(Number(subject)).flatMap((event) => printEvent(event));
+        return store.expire(Number(subject)).flatMap((event) => formatEvent(event));
       case 'fill':
         for (let count = Number(subject); count > 0; count -= 1) {
-          store.apply(writeOf('set', given.first, new Parameters([])));
+          store.apply(parseWriteCommand('set', args.first, new CommandArgs([])));
         }
         return [`index ${store.index}`];
       case 'watch':
-        return this.#watch(subject, given);
+        return this.#watch(subject, args);
       case 'close':
         this.#closers.get(subject)?.();
         return [`watchers ${store.stats().watchers}`];
       case 'reload':
         return this.#reload();
       default:
-        return [...printResult(store.apply(writeOf(verb, subject, given)))];
+        return [...formatResult(store.apply(parseWriteCommand(verb, subject, args)))];
     }
   }
 
-  #watch(name: string, given: Parameters): string[] {
+  #watch(name: string, args: CommandArgs): string[] {
     const options = {
-      path: given.first,
-      recursive: given.has('recursive'),
-      stream: given.has('stream'),
-      sinceIndex: Number(given.text('since') ?? 0),
+      path: args.first,
+      recursive: args.has('recursive'),
+      stream: args.has('stream'),
+      sinceIndex: Number(args.text('since') ?? 0),
     };
     const result = this.#store.watch(options, (event) => {
-      this.#heard.push(`  ${name} hears ${event.action} ${event.node.key} @${event.storeIndex}`);
+      this.#watchOutput.push(
+        `  ${name} hears ${event.action} ${event.node.key} @${event.storeIndex}`,
+      );
     });
-    if (!result.ok) return [...printResult(result)];
+    if (!result.ok) return [...formatResult(result)];
     this.#closers.set(name, () => result.watcher.close());
     return [`watching from index ${result.watcher.startIndex}`];
   }
 
   #reload(): string[] {
-    const before = this.#store.hash();
+    const hashBefore = this.#store.hash();
     const chunks = snapshotOf(this.#store, 64);
-    this.#store = this.#fresh();
+    this.#store = this.#createStore();
     this.#store.restore(chunks);
-    return [`index ${this.#store.index}, hash ${this.#store.hash() === before ? 'same' : 'OTHER'}`];
+    return [
+      `index ${this.#store.index}, hash ${this.#store.hash() === hashBefore ? 'same' : 'OTHER'}`,
+    ];
   }
 
-  #fresh(): Store {
+  #createStore(): Store {
     return new Store({ namespaces: ['/0', '/1'], ...this.#options });
   }
 }
 
-class Parameters {
-  readonly #words: readonly string[];
+class CommandArgs {
+  readonly #tokens: readonly string[];
 
-  constructor(words: readonly string[]) {
-    this.#words = words;
+  constructor(tokens: readonly string[]) {
+    this.#tokens = tokens;
   }
 
   get first(): string {
-    return this.#words[0] ?? '';
+    return this.#tokens[0] ?? '';
   }
 
   has(name: string): boolean {
-    return this.#words.includes(name);
+    return this.#tokens.includes(name);
   }
 
   text(name: string): string | undefined {
-    return this.#words.find((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
+    return this.#tokens.find((token) => token.startsWith(`${name}=`))?.slice(name.length + 1);
   }
 }
 
-function writeOf(verb: string, path: string, given: Parameters): WriteCommand {
-  const expiration = given.text('exp');
+function parseWriteCommand(verb: string, path: string, args: CommandArgs): WriteCommand {
+  const expiration = args.text('exp');
   const content = {
     path,
-    value: given.text('value') ?? '',
-    dir: given.has('dir'),
+    value: args.text('value') ?? '',
+    dir: args.has('dir'),
     expiration: expiration === undefined ? undefined : Number(expiration),
-    refresh: given.has('refresh'),
+    refresh: args.has('refresh'),
   };
   const compare = {
-    prevValue: given.text('prevValue'),
-    prevIndex: Number(given.text('prevIndex') ?? 0),
+    prevValue: args.text('prevValue'),
+    prevIndex: Number(args.text('prevIndex') ?? 0),
   };
   switch (verb) {
     case 'set':
     case 'update':
       return { kind: verb, ...content };
     case 'create':
-      return { kind: verb, ...content, unique: given.has('unique') };
+      return { kind: verb, ...content, unique: args.has('unique') };
     case 'cas':
       return { kind: 'compareAndSwap', ...content, ...compare };
     case 'delete':
-      return { kind: verb, path, dir: given.has('dir'), recursive: given.has('recursive') };
+      return { kind: verb, path, dir: args.has('dir'), recursive: args.has('recursive') };
     case 'cad':
       return { kind: 'compareAndDelete', path, ...compare };
     default:
@@ -160,22 +164,22 @@ function writeOf(verb: string, path: string, given: Parameters): WriteCommand {
   }
 }
 
-function printResult(result: CommandResult): string[] {
-  if (result.ok) return printEvent(result.event);
+function formatResult(result: CommandResult): string[] {
+  if (result.ok) return formatEvent(result.event);
   const { code, cause, index } = result.error;
   return [`refused ${code} "${cause}" index ${index}`];
 }
 
-function printEvent(event: Event): string[] {
+function formatEvent(event: Event): string[] {
   const flags = `${event.created ? ', created' : ''}${event.refresh ? ', refresh' : ''}`;
   return [
     `${event.action} @${event.storeIndex}${flags}`,
-    ...printNode('  node', event.node),
-    ...(event.prevNode === undefined ? [] : printNode('  prev', event.prevNode)),
+    ...formatNode('  node', event.node),
+    ...(event.prevNode === undefined ? [] : formatNode('  prev', event.prevNode)),
   ];
 }
 
-function printNode(label: string, node: NodeView): string[] {
+function formatNode(label: string, node: NodeView): string[] {
   const parts = [
     node.key,
     ...(node.dir ? ['dir'] : []),
@@ -184,6 +188,6 @@ function printNode(label: string, node: NodeView): string[] {
     `modified=${node.modifiedIndex}`,
     `created=${node.createdIndex}`,
   ];
-  const children = (node.nodes ?? []).flatMap((child) => printNode(`${label}   `, child));
+  const children = (node.nodes ?? []).flatMap((child) => formatNode(`${label}   `, child));
   return [`${label} ${parts.join(' ')}`, ...children];
 }

@@ -8,7 +8,7 @@ type NaiveNode = {
   created: number;
   modified: number;
 };
-type Past = { readonly event: Event; readonly removed: ReadonlySet<string> };
+type HistoryEntry = { readonly event: Event; readonly removed: ReadonlySet<string> };
 export type NaiveWatcher = {
   readonly path: string;
   readonly recursive: boolean;
@@ -17,17 +17,17 @@ export type NaiveWatcher = {
   readonly heard: Event[];
   open: boolean;
 };
-type Refusal = { readonly code: number; readonly cause: string };
+type Rejection = { readonly code: number; readonly cause: string };
 export type NaiveAnswer =
   | { readonly ok: true; readonly event: Event }
-  | { readonly ok: false; readonly error: Refusal & { readonly index: number } };
+  | { readonly ok: false; readonly error: Rejection & { readonly index: number } };
 
 const roots = ['/', '/0', '/1'];
 
 export class NaiveStore {
   index = 0;
   nodes = new Map<string, NaiveNode>(roots.map((path) => [path, emptyDirectory(0)]));
-  past: Past[] = [];
+  past: HistoryEntry[] = [];
   watchers: NaiveWatcher[] = [];
   readonly #historyMax: number;
 
@@ -36,10 +36,10 @@ export class NaiveStore {
   }
 
   apply(command: WriteCommand): NaiveAnswer {
-    const done = this.#write(command);
-    if ('code' in done) return { ok: false, error: { ...done, index: this.index } };
-    this.#publish(done);
-    return { ok: true, event: done.event };
+    const outcome = this.#write(command);
+    if ('code' in outcome) return { ok: false, error: { ...outcome, index: this.index } };
+    this.#publish(outcome);
+    return { ok: true, event: outcome.event };
   }
 
   expire(now: number): Event[] {
@@ -53,20 +53,20 @@ export class NaiveStore {
         });
       const first = due[0];
       if (first === undefined) return events;
-      const past = this.#take(first[0], 'expire');
-      this.#publish(past);
-      events.push(past.event);
+      const entry = this.#remove(first[0], 'expire');
+      this.#publish(entry);
+      events.push(entry.event);
     }
   }
 
   get(path: string, recursive: boolean): NaiveAnswer {
     const node = this.nodes.get(path);
     if (node === undefined) {
-      return { ok: false, error: { ...this.#obstacle(path), index: this.index } };
+      return { ok: false, error: { ...this.#explainMissing(path), index: this.index } };
     }
     const event: Event = {
       action: 'get',
-      node: this.#listing(path, recursive, true),
+      node: this.#list(path, recursive, true),
       prevNode: undefined,
       storeIndex: this.index,
       refresh: false,
@@ -80,7 +80,7 @@ export class NaiveStore {
     const oldest = Math.max(1, this.index - this.#historyMax + 1);
     if (since < oldest) return `the requested history has been cleared [${oldest}/${since}]`;
     const watcher: NaiveWatcher = { path, ...options, since, heard: [], open: true };
-    for (const past of this.past) tell(watcher, past);
+    for (const entry of this.past) deliver(watcher, entry);
     this.watchers.push(watcher);
     return watcher;
   }
@@ -93,7 +93,7 @@ export class NaiveStore {
     return copy;
   }
 
-  #write(command: WriteCommand): Past | Refusal {
+  #write(command: WriteCommand): HistoryEntry | Rejection {
     const index = this.index + 1;
     const unique = command.kind === 'create' && command.unique;
     const name = unique ? `/${String(index).padStart(20, '0')}` : '';
@@ -103,48 +103,52 @@ export class NaiveStore {
     switch (command.kind) {
       case 'create':
         if (node !== undefined) return { code: isRoot ? 107 : 105, cause: path };
-        return this.#make(command, path);
+        return this.#create(command, path);
       case 'set':
         if (node === undefined) {
-          if (command.refresh) return this.#obstacle(path);
-          return this.#make(command, path);
+          if (command.refresh) return this.#explainMissing(path);
+          return this.#create(command, path);
         }
         if (isRoot) return { code: 107, cause: path };
         if (node.value === undefined) return { code: 102, cause: path };
-        return this.#change(path, node, command, index);
+        return this.#modify(path, node, command, index);
       case 'update':
-        if (node === undefined) return this.#obstacle(path);
+        if (node === undefined) return this.#explainMissing(path);
         if (isRoot) return { code: 107, cause: path };
         if (node.value === undefined && command.value !== '') return { code: 102, cause: path };
-        return this.#change(path, node, command, node.created);
+        return this.#modify(path, node, command, node.created);
       case 'compareAndSwap':
-        if (node === undefined) return this.#obstacle(path);
+        if (node === undefined) return this.#explainMissing(path);
         if (isRoot) return { code: 107, cause: path };
         if (node.value === undefined) return { code: 102, cause: path };
-        return mismatch(node, command) ?? this.#change(path, node, command, node.created);
+        return findMismatch(node, command) ?? this.#modify(path, node, command, node.created);
       case 'delete': {
-        if (node === undefined) return this.#obstacle(path);
+        if (node === undefined) return this.#explainMissing(path);
         if (isRoot) return { code: 107, cause: path };
-        const force = command.dir || command.recursive;
-        if (node.value === undefined && !force) return { code: 102, cause: path };
-        if (this.#below(path).length > 0 && !command.recursive) return { code: 108, cause: path };
-        return this.#take(path, 'delete');
+        const allowsDirectory = command.dir || command.recursive;
+        if (node.value === undefined && !allowsDirectory) return { code: 102, cause: path };
+        if (this.#descendants(path).length > 0 && !command.recursive)
+          return { code: 108, cause: path };
+        return this.#remove(path, 'delete');
       }
       case 'compareAndDelete':
-        if (node === undefined) return this.#obstacle(path);
+        if (node === undefined) return this.#explainMissing(path);
         if (node.value === undefined) return { code: 102, cause: isRoot ? '' : path };
-        return mismatch(node, command) ?? this.#take(path, 'compareAndDelete');
+        return findMismatch(node, command) ?? this.#remove(path, 'compareAndDelete');
       default:
         return command satisfies never;
     }
   }
 
-  #make(command: Extract<WriteCommand, { kind: 'set' | 'create' }>, path: string): Past | Refusal {
-    const obstacle = this.#obstacle(path);
-    if (obstacle.code === 104) return obstacle;
+  #create(
+    command: Extract<WriteCommand, { kind: 'set' | 'create' }>,
+    path: string,
+  ): HistoryEntry | Rejection {
+    const error = this.#explainMissing(path);
+    if (error.code === 104) return error;
     const index = this.index + 1;
-    for (const above of ancestors(path)) {
-      if (!this.nodes.has(above)) this.nodes.set(above, emptyDirectory(index));
+    for (const ancestor of ancestors(path)) {
+      if (!this.nodes.has(ancestor)) this.nodes.set(ancestor, emptyDirectory(index));
     }
     this.nodes.set(path, {
       value: command.dir ? undefined : command.value,
@@ -152,17 +156,17 @@ export class NaiveStore {
       created: index,
       modified: index,
     });
-    return this.#event(command.kind, this.#view(path), undefined, false, true);
+    return this.#createEntry(command.kind, this.#toView(path), undefined, false, true);
   }
 
-  #change(
+  #modify(
     path: string,
     node: NaiveNode,
     command: Extract<WriteCommand, { kind: 'set' | 'update' | 'compareAndSwap' }>,
     created: number,
-  ): Past {
+  ): HistoryEntry {
     const index = this.index + 1;
-    const before = this.#view(path);
+    const prevNode = this.#toView(path);
     const isDirectory = node.value === undefined;
     if (!isDirectory) {
       if (!command.refresh) node.value = command.value;
@@ -171,45 +175,47 @@ export class NaiveStore {
       node.created = created;
     }
     node.expiration = command.expiration;
-    const after = { ...this.#view(path), modifiedIndex: index };
-    return this.#event(command.kind, after, before, command.refresh, false);
+    const nodeView = { ...this.#toView(path), modifiedIndex: index };
+    return this.#createEntry(command.kind, nodeView, prevNode, command.refresh, false);
   }
 
-  #take(path: string, action: 'delete' | 'compareAndDelete' | 'expire'): Past {
-    const before = this.#view(path);
-    const removed = new Set(this.#below(path));
-    for (const below of removed) this.nodes.delete(below);
+  #remove(path: string, action: 'delete' | 'compareAndDelete' | 'expire'): HistoryEntry {
+    const prevNode = this.#toView(path);
+    const removed = new Set(this.#descendants(path));
+    for (const descendant of removed) this.nodes.delete(descendant);
     this.nodes.delete(path);
-    const after = {
-      ...before,
+    const nodeView = {
+      ...prevNode,
       value: undefined,
       expiration: undefined,
       modifiedIndex: this.index + 1,
     };
-    return { event: this.#event(action, after, before, false, false).event, removed };
+    return { event: this.#createEntry(action, nodeView, prevNode, false, false).event, removed };
   }
 
-  #publish(past: Past): void {
+  #publish(entry: HistoryEntry): void {
     this.index += 1;
-    this.past = [...this.past, past].slice(-this.#historyMax);
-    for (const watcher of this.watchers) tell(watcher, past);
+    this.past = [...this.past, entry].slice(-this.#historyMax);
+    for (const watcher of this.watchers) deliver(watcher, entry);
   }
 
-  #obstacle(path: string): Refusal {
-    for (const above of [...ancestors(path), path]) {
-      const node = this.nodes.get(above);
-      if (node === undefined) return { code: 100, cause: above };
-      if (node.value !== undefined) return { code: 104, cause: above };
+  #explainMissing(path: string): Rejection {
+    for (const ancestor of [...ancestors(path), path]) {
+      const node = this.nodes.get(ancestor);
+      if (node === undefined) return { code: 100, cause: ancestor };
+      if (node.value !== undefined) return { code: 104, cause: ancestor };
     }
     return { code: 100, cause: path };
   }
 
-  #below(path: string): string[] {
+  #descendants(path: string): string[] {
     const prefix = path === '/' ? '/' : `${path}/`;
-    return [...this.nodes.keys()].filter((other) => other !== path && other.startsWith(prefix));
+    return [...this.nodes.keys()].filter(
+      (candidate) => candidate !== path && candidate.startsWith(prefix),
+    );
   }
 
-  #view(path: string): NodeView {
+  #toView(path: string): NodeView {
     const node = this.nodes.get(path);
     if (node === undefined) throw new Error(`the model has no ${path}`);
     return {
@@ -223,46 +229,47 @@ export class NaiveStore {
     };
   }
 
-  #listing(path: string, recursive: boolean, top: boolean): NodeView {
-    const view = this.#view(path);
-    if (!view.dir || !(top || recursive)) return view;
-    const nodes = this.#below(path)
-      .filter((other) => parent(other) === path && !lastName(other).startsWith('_'))
+  #list(path: string, recursive: boolean, isTopLevel: boolean): NodeView {
+    const view = this.#toView(path);
+    if (!view.dir || !(isTopLevel || recursive)) return view;
+    const nodes = this.#descendants(path)
+      .filter((candidate) => parentPath(candidate) === path && !baseName(candidate).startsWith('_'))
       .sort()
-      .map((child) => this.#listing(child, recursive, false));
+      .map((child) => this.#list(child, recursive, false));
     return { ...view, nodes };
   }
 
-  #event(
+  #createEntry(
     action: Event['action'],
     node: NodeView,
     prevNode: NodeView | undefined,
     refresh: boolean,
     created: boolean,
-  ): Past {
+  ): HistoryEntry {
     const event = { action, node, prevNode, storeIndex: this.index + 1, refresh, created };
     return { event, removed: new Set() };
   }
 }
 
-function tell(watcher: NaiveWatcher, { event, removed }: Past): void {
+function deliver(watcher: NaiveWatcher, { event, removed }: HistoryEntry): void {
   if (!watcher.open || event.refresh || event.storeIndex < watcher.since) return;
-  const at = watcher.path;
+  const watchPath = watcher.path;
   const { key } = event.node;
-  const prefix = at === '/' ? '/' : `${at}/`;
-  const isBelow = key.startsWith(prefix) && key !== at;
+  const prefix = watchPath === '/' ? '/' : `${watchPath}/`;
+  const isBelow = key.startsWith(prefix) && key !== watchPath;
   const hidden = isBelow && `/${key.slice(prefix.length)}`.includes('/_');
-  if (key !== at && !(isBelow && watcher.recursive && !hidden) && !removed.has(at)) return;
+  if (key !== watchPath && !(isBelow && watcher.recursive && !hidden) && !removed.has(watchPath))
+    return;
   watcher.heard.push(event);
   if (!watcher.stream) watcher.open = false;
 }
 
-function mismatch(
+function findMismatch(
   node: NaiveNode,
-  wanted: { readonly prevValue: string | undefined; readonly prevIndex: number },
-): Refusal | undefined {
+  expected: { readonly prevValue: string | undefined; readonly prevIndex: number },
+): Rejection | undefined {
   const causes: string[] = [];
-  const { prevValue, prevIndex } = wanted;
+  const { prevValue, prevIndex } = expected;
   if (prevValue !== undefined && prevValue !== node.value) {
     causes.push(`[${prevValue} != ${node.value ?? ''}]`);
   }
@@ -276,16 +283,16 @@ function emptyDirectory(index: number): NaiveNode {
   return { value: undefined, expiration: undefined, created: index, modified: index };
 }
 
-function parent(path: string): string {
+function parentPath(path: string): string {
   return path.slice(0, Math.max(1, path.lastIndexOf('/')));
 }
 
-function lastName(path: string): string {
+function baseName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
 /** Returns the ancestors of `path`, starting at the root. */
 function ancestors(path: string): string[] {
   if (path === '/') return [];
-  return [...ancestors(parent(path)), parent(path)];
+  return [...ancestors(parentPath(path)), parentPath(path)];
 }
