@@ -31,41 +31,41 @@ type Json = Readonly<Record<string, unknown>>;
 
 /** Parses a key response or watch event. Throws a `ClientError` with `code` if the body is neither. */
 export function parseKeyResponse(
-  answer: HttpAnswer & { readonly endpoint: string },
+  response: HttpAnswer & { readonly endpoint: string },
   code: 'E_BAD_ANSWER' | 'E_UNKNOWN_OUTCOME' = 'E_BAD_ANSWER',
 ): KeyResponse {
-  const json = parseJson(answer.body);
+  const json = parseJson(response.body);
   if (json === undefined || typeof json['action'] !== 'string') {
     throw new ClientError(
       code,
-      `${answer.endpoint} responded with status ${answer.status} and a body that is not ` +
+      `${response.endpoint} responded with status ${response.status} and a body that is not ` +
         'an etcd event: ' +
-        answer.body.slice(0, 200),
+        response.body.slice(0, 200),
     );
   }
-  const header = (name: string): number => Number(answer.headers[name] ?? 0);
+  const header = (name: string): number => Number(response.headers[name] ?? 0);
   return {
     action: json['action'],
     node: parseNode(json['node']),
     prevNode: json['prevNode'] === undefined ? undefined : parseNode(json['prevNode']),
-    created: answer.status === 201,
+    created: response.status === 201,
     etcdIndex: header('x-etcd-index'),
     raftIndex: header('x-raft-index'),
     raftTerm: header('x-raft-term'),
-    endpoint: answer.endpoint,
+    endpoint: response.endpoint,
   };
 }
 
 /** Parses a v2 error body. Returns undefined if the body is not a v2 error. */
 export function parseError(
-  answer: HttpAnswer,
+  response: HttpAnswer,
 ): { errorCode: number; message: string; cause: string; index: number } | undefined {
-  const json = parseJson(answer.body);
+  const json = parseJson(response.body);
   if (json === undefined || typeof json['errorCode'] !== 'number') return undefined;
   return {
     errorCode: json['errorCode'],
-    message: text(json['message']),
-    cause: text(json['cause']),
+    message: asString(json['message']),
+    cause: asString(json['cause']),
     index: Number(json['index'] ?? 0),
   };
 }
@@ -95,6 +95,6 @@ function parseNode(value: unknown): EtcdNode {
   };
 }
 
-function text(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }

@@ -18,12 +18,12 @@ export type ApiRules = {
    * Whether the response proves that the server did not accept a write, which can then be retried
    * on another endpoint.
    */
-  readonly isUntaken: (answer: HttpAnswer) => boolean;
+  readonly isUntaken: (response: HttpAnswer) => boolean;
   /** Whether the response says that this member never serves the call, although other members do. */
-  readonly isUnserved: (answer: HttpAnswer) => boolean;
+  readonly isUnserved: (response: HttpAnswer) => boolean;
 };
 
-const askTimeoutMs = 2_000;
+const versionTimeoutMs = 2_000;
 
 /**
  * Whether the response is the server's 404 for an unknown path. The 404 for a missing key or lease
@@ -33,13 +33,13 @@ export function isUnknownPath({ status, body }: Pick<HttpAnswer, 'status' | 'bod
   if (status !== 404) return false;
   // Since etcd 3.5, the v3 API wraps the message in JSON.
   const message = parseJson(body)?.['message'];
-  const words = typeof message === 'string' ? message : body;
-  return /^(404 page not found|not found)$/i.test(words.trim());
+  const text = typeof message === 'string' ? message : body;
+  return /^(404 page not found|not found)$/i.test(text.trim());
 }
 
 export const v2Rules: ApiRules = {
   whyUnfit: whyWithoutV2,
-  isUntaken: isUntakenByV2,
+  isUntaken: isSafeToRetryV2,
   isUnserved: () => false,
 };
 
@@ -52,7 +52,7 @@ export async function whyWithoutV2(
   endpoint: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  const version = await versionOf(connections, endpoint, signal);
+  const version = await fetchVersion(connections, endpoint, signal);
   return version === undefined ? undefined : withoutV2(version);
 }
 
@@ -60,11 +60,11 @@ export async function whyWithoutV2(
 export function withoutV2(version: string): string | undefined {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major < 3) return undefined;
-  const cure =
+  const remedy =
     major > 3 || minor > 5
       ? 'this version no longer has it: use 3.5 or older, started with --enable-v2'
       : 'start it with --enable-v2';
-  return `etcd ${version} does not serve the v2 API; ${cure}`;
+  return `etcd ${version} does not serve the v2 API; ${remedy}`;
 }
 
 /**
@@ -73,24 +73,24 @@ export function withoutV2(version: string): string | undefined {
  * and for a proxy without members. A bare 503 proves nothing, because a gateway also returns it
  * when the connection broke after the write was forwarded.
  */
-function isUntakenByV2(answer: HttpAnswer): boolean {
-  if (answer.status !== 500 && answer.status !== 503) return false;
-  const error = parseError(answer);
-  if (error?.errorCode !== 300) return isProxyAlone(answer);
-  const stopped = answer.status === 503 && error.cause === 'etcdserver: server stopped';
+function isSafeToRetryV2(response: HttpAnswer): boolean {
+  if (response.status !== 500 && response.status !== 503) return false;
+  const error = parseError(response);
+  if (error?.errorCode !== 300) return isProxyWithoutEndpoints(response);
+  const stopped = response.status === 503 && error.cause === 'etcdserver: server stopped';
   return stopped || error.cause === 'etcdserver: no leader';
 }
 
 export const v3Rules: ApiRules = {
   async whyUnfit(connections, endpoint, signal) {
-    const version = await versionOf(connections, endpoint, signal);
+    const version = await fetchVersion(connections, endpoint, signal);
     return version === undefined || !version.startsWith('2.')
       ? undefined
       : 'it does not serve the v3 API: start it with --enable-v3. For a cluster that ' +
           'Corral started, run: corral stop && corral up --enable-v3  (this keeps its data; ' +
           'in the test library, set enableV3)';
   },
-  isUntaken: isUntakenByV3,
+  isUntaken: isSafeToRetryV3,
   // The status is 400 since etcd 3.6, and 503 in older versions.
   isUnserved: ({ status, body }) =>
     status >= 400 && parseJson(body)?.['message'] === failures.notForLearners.message,
@@ -100,27 +100,27 @@ export const v3Rules: ApiRules = {
  * Whether the response comes from a member that cannot accept the write yet (400 since etcd 3.6,
  * 503 before), a member without a leader, or a proxy without members.
  */
-function isUntakenByV3(answer: HttpAnswer): boolean {
-  if (answer.status !== 503 && answer.status !== 400) return false;
-  const message = parseJson(answer.body)?.['message'];
-  const isJudged = /^etcdserver: (not capable|no leader)/.test(String(message));
-  return isJudged || isProxyAlone(answer);
+function isSafeToRetryV3(response: HttpAnswer): boolean {
+  if (response.status !== 503 && response.status !== 400) return false;
+  const message = parseJson(response.body)?.['message'];
+  const isRejectedUpFront = /^etcdserver: (not capable|no leader)/.test(String(message));
+  return isRejectedUpFront || isProxyWithoutEndpoints(response);
 }
 
 /** Returns the version that `GET /version` reports, or undefined if no etcd responded. */
-async function versionOf(
+async function fetchVersion(
   connections: Pick<Exchange, 'exchange'>,
   endpoint: string,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  const request = { method: 'GET', path: '/version', timeoutMs: askTimeoutMs, signal } as const;
-  const asked = await connections.exchange(endpoint, request);
-  const version = asked.ok ? parseJson(asked.answer.body)?.['etcdserver'] : undefined;
+  const request = { method: 'GET', path: '/version', timeoutMs: versionTimeoutMs, signal } as const;
+  const result = await connections.exchange(endpoint, request);
+  const version = result.ok ? parseJson(result.answer.body)?.['etcdserver'] : undefined;
   return typeof version === 'string' ? version : undefined;
 }
 
 /** Whether the response is the error of a proxy that knows no members. */
-function isProxyAlone({ body }: HttpAnswer): boolean {
+function isProxyWithoutEndpoints({ body }: HttpAnswer): boolean {
   const message = parseJson(body)?.['message'];
   return typeof message === 'string' && /^(http)?proxy: zero endpoints/.test(message);
 }

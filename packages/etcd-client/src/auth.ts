@@ -24,7 +24,7 @@ export class AuthApi {
   }
 
   async isEnabled(options: CallOptions = {}): Promise<boolean> {
-    return (await this.#ask('GET', 'enable', options))['enabled'] === true;
+    return (await this.#request('GET', 'enable', options))['enabled'] === true;
   }
 
   /**
@@ -32,29 +32,29 @@ export class AuthApi {
    * permissions of the role "guest".
    */
   async enable(options: CallOptions = {}): Promise<void> {
-    await this.#ask('PUT', 'enable', options);
+    await this.#request('PUT', 'enable', options);
   }
 
   async disable(options: CallOptions = {}): Promise<void> {
-    await this.#ask('DELETE', 'enable', options);
+    await this.#request('DELETE', 'enable', options);
   }
 
   /** Lists the users, sorted by name. */
   async users(options: CallOptions = {}): Promise<readonly UserInfo[]> {
-    return list((await this.#ask('GET', 'users', options))['users']).map(parseUser);
+    return asArray((await this.#request('GET', 'users', options))['users']).map(parseUser);
   }
 
   async user(name: string, options: CallOptions = {}): Promise<UserInfo> {
-    return parseUser(await this.#ask('GET', userPath(name), options));
+    return parseUser(await this.#request('GET', userPath(name), options));
   }
 
   /** Creates a user, or changes the password of one that exists. */
   async setPassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask('PUT', userPath(name), options, { user: name, password, roles: null });
+    await this.#request('PUT', userPath(name), options, { user: name, password, roles: null });
   }
 
   async removeUser(name: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask('DELETE', userPath(name), options);
+    await this.#request('DELETE', userPath(name), options);
   }
 
   async grantRoles(
@@ -63,7 +63,7 @@ export class AuthApi {
     options: CallOptions = {},
   ): Promise<void> {
     const body = { user: name, roles: null, grant: roles };
-    await this.#ask('PUT', userPath(name), options, body);
+    await this.#request('PUT', userPath(name), options, body);
   }
 
   async revokeRoles(
@@ -72,48 +72,53 @@ export class AuthApi {
     options: CallOptions = {},
   ): Promise<void> {
     const body = { user: name, roles: null, revoke: roles };
-    await this.#ask('PUT', userPath(name), options, body);
+    await this.#request('PUT', userPath(name), options, body);
   }
 
   /** Lists the roles, sorted by name. The role "root" always exists. */
   async roles(options: CallOptions = {}): Promise<readonly RoleInfo[]> {
-    return list((await this.#ask('GET', 'roles', options))['roles']).map(parseRole);
+    return asArray((await this.#request('GET', 'roles', options))['roles']).map(parseRole);
   }
 
   async role(name: string, options: CallOptions = {}): Promise<RoleInfo> {
-    return parseRole(await this.#ask('GET', rolePath(name), options));
+    return parseRole(await this.#request('GET', rolePath(name), options));
   }
 
   async addRole(name: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask('PUT', rolePath(name), options, { role: name, permissions: nothing });
+    await this.#request('PUT', rolePath(name), options, { role: name, permissions: noPermissions });
   }
 
   async removeRole(name: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask('DELETE', rolePath(name), options);
+    await this.#request('DELETE', rolePath(name), options);
   }
 
   async grant(name: string, permissions: Permissions, options: CallOptions = {}): Promise<void> {
-    const body = { role: name, permissions: nothing, grant: { kv: permissions } };
-    await this.#ask('PUT', rolePath(name), options, body);
+    const body = { role: name, permissions: noPermissions, grant: { kv: permissions } };
+    await this.#request('PUT', rolePath(name), options, body);
   }
 
   async revoke(name: string, permissions: Permissions, options: CallOptions = {}): Promise<void> {
-    const body = { role: name, permissions: nothing, revoke: { kv: permissions } };
-    await this.#ask('PUT', rolePath(name), options, body);
+    const body = { role: name, permissions: noPermissions, revoke: { kv: permissions } };
+    await this.#request('PUT', rolePath(name), options, body);
   }
 
-  #ask(
+  #request(
     method: 'GET' | 'PUT' | 'DELETE',
-    what: string,
+    subpath: string,
     options: CallOptions,
     body?: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>>> {
-    const refusal = { code: 'E_AUTH_REFUSED', look: 'look' } as const;
-    return askJson(this.#sender, { method, path: `/v2/auth/${what}`, body }, options, refusal);
+    const errorOptions = { code: 'E_AUTH_REFUSED', look: 'look' } as const;
+    return askJson(
+      this.#sender,
+      { method, path: `/v2/auth/${subpath}`, body },
+      options,
+      errorOptions,
+    );
   }
 }
 
-const nothing = { kv: { read: null, write: null } };
+const noPermissions = { kv: { read: null, write: null } };
 
 function userPath(name: string): string {
   return `users/${percentEncoded(name)}`;
@@ -125,26 +130,29 @@ function rolePath(name: string): string {
 
 /** The server sends a user's roles either as objects with their permissions or as names. */
 function parseUser(value: unknown): UserInfo {
-  const json = object(value);
-  const roles = list(json['roles']).map((role) => text(object(role)['role'] ?? role));
-  return { name: text(json['user']), roles };
+  const json = asObject(value);
+  const roles = asArray(json['roles']).map((role) => asString(asObject(role)['role'] ?? role));
+  return { name: asString(json['user']), roles };
 }
 
 function parseRole(value: unknown): RoleInfo {
-  const json = object(value);
-  const kv = object(object(json['permissions'])['kv']);
-  const permissions = { read: list(kv['read']).map(text), write: list(kv['write']).map(text) };
-  return { name: text(json['role']), permissions };
+  const json = asObject(value);
+  const kv = asObject(asObject(json['permissions'])['kv']);
+  const permissions = {
+    read: asArray(kv['read']).map(asString),
+    write: asArray(kv['write']).map(asString),
+  };
+  return { name: asString(json['role']), permissions };
 }
 
-function object(value: unknown): Readonly<Record<string, unknown>> {
+function asObject(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
 
-function list(value: unknown): readonly unknown[] {
+function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-function text(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }

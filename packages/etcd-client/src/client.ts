@@ -61,7 +61,7 @@ export type Attempt = {
  * The most recent failure of an endpoint, which is either a transport failure or an error response
  * that allows a retry.
  */
-type Failed = {
+type EndpointFailure = {
   readonly cause: unknown;
   readonly kind: HttpFailure['kind'] | 'refused' | 'unserved';
   readonly answer?: Answered;
@@ -112,28 +112,34 @@ export class EtcdSender {
     options: { readonly idempotent: boolean; readonly timeoutMs?: number | undefined },
   ): Promise<Answered> {
     const deadline = this.clock.now() + (options.timeoutMs ?? this.timeoutMs);
-    const failed = new Map<string, Failed>();
-    const pauses = backoff({ firstMs: pauseFirstMs, maxMs: pauseMaxMs });
+    const failures = new Map<string, EndpointFailure>();
+    const retryBackoff = backoff({ firstMs: pauseFirstMs, maxMs: pauseMaxMs });
     for (let round = 1; ; round += 1) {
-      const begun = this.clock.now();
-      const answer = await this.#askAll(request, { ...options, deadline, failed });
-      if (answer !== undefined) return answer;
-      const pauseMs = pauses.next();
-      const leftMs = deadline - this.clock.now() - pauseMs;
+      const roundStartedAt = this.clock.now();
+      const response = await this.#tryEachEndpoint(request, {
+        ...options,
+        deadline,
+        failed: failures,
+      });
+      if (response !== undefined) return response;
+      const pauseMs = retryBackoff.next();
+      const remainingMs = deadline - this.clock.now() - pauseMs;
       // Retry a write only if there is time for a full round. A write that is cut off has an
       // unknown outcome, which is less useful to the caller than a definite rejection.
-      const neededMs = options.idempotent ? 0 : this.clock.now() - begun;
-      const isHopeless = [...failed.values()].every(
+      const neededMs = options.idempotent ? 0 : this.clock.now() - roundStartedAt;
+      const isRetryFutile = [...failures.values()].every(
         ({ kind }) => kind === 'unusable' || kind === 'unserved',
       );
-      if (isHopeless || round >= this.#rounds || leftMs <= neededMs) break;
+      if (isRetryFutile || round >= this.#rounds || remainingMs <= neededMs) break;
       await this.clock.sleep(pauseMs, { signal: request.signal }).catch(() => undefined);
       request.signal?.throwIfAborted();
     }
-    const refusal = [...failed.values()].findLast(({ answer }) => answer !== undefined);
-    const isAnswer = options.idempotent || refusal?.kind === 'unserved';
-    if (refusal?.answer !== undefined && isAnswer) return refusal.answer;
-    const attempts: Attempt[] = [...failed].map(([endpoint, { cause, lacksApi }]) => ({
+    const lastRejection = [...failures.values()].findLast(
+      ({ answer: response }) => response !== undefined,
+    );
+    const shouldReturnRejection = options.idempotent || lastRejection?.kind === 'unserved';
+    if (lastRejection?.answer !== undefined && shouldReturnRejection) return lastRejection.answer;
+    const attempts: Attempt[] = [...failures].map(([endpoint, { cause, lacksApi }]) => ({
       endpoint,
       cause,
       lacksApi,
@@ -148,53 +154,57 @@ export class EtcdSender {
   }
 
   /** Runs one round. `failures` holds the failures of earlier rounds and is updated with those of this round. */
-  async #askAll(
+  async #tryEachEndpoint(
     request: Omit<HttpRequest, 'timeoutMs'>,
     options: {
       readonly idempotent: boolean;
       readonly deadline: number;
-      readonly failed: Map<string, Failed>;
+      readonly failed: Map<string, EndpointFailure>;
     },
   ): Promise<Answered | undefined> {
-    const { idempotent, deadline, failed } = options;
+    const { idempotent, deadline, failed: failures } = options;
     const urls = [...this.endpoints.list()];
     // Reserve no share of the timeout for an endpoint that was unreachable on its last attempt.
     const needsTime = (url: string): boolean =>
-      !['not-sent', 'unusable'].includes(failed.get(url)?.kind ?? '');
+      !['not-sent', 'unusable'].includes(failures.get(url)?.kind ?? '');
     for (const [i, endpoint] of urls.entries()) {
-      const leftMs = deadline - this.clock.now();
-      if (leftMs <= 0) break;
-      const others = urls.slice(i + 1).filter(needsTime).length;
-      const shareMs = idempotent ? leftMs / (1 + others) : leftMs;
+      const remainingMs = deadline - this.clock.now();
+      if (remainingMs <= 0) break;
+      const laterEndpointCount = urls.slice(i + 1).filter(needsTime).length;
+      const shareMs = idempotent ? remainingMs / (1 + laterEndpointCount) : remainingMs;
       const timeoutMs = Math.min(shareMs, this.#headerTimeoutMs);
       const result = await this.connections.exchange(endpoint, { ...request, timeoutMs });
       if (result.ok) {
-        const answer = { ...result.answer, endpoint };
-        const unfit = isUnknownPath(answer)
+        const response = { ...result.answer, endpoint };
+        const missingApiReason = isUnknownPath(response)
           ? await this.#rules.whyUnfit(this.connections, endpoint, request.signal)
           : undefined;
-        if (unfit !== undefined) {
-          failed.set(endpoint, { kind: 'unusable', cause: unfit, lacksApi: true });
+        if (missingApiReason !== undefined) {
+          failures.set(endpoint, { kind: 'unusable', cause: missingApiReason, lacksApi: true });
           this.endpoints.failed(endpoint);
           continue;
         }
-        const isUnserved = this.#rules.isUnserved(answer);
-        const isTaken = idempotent ? isFinal(answer.status) : !this.#rules.isUntaken(answer);
-        if (isTaken && !isUnserved) {
-          if (answer.status < 500) this.endpoints.answered(endpoint);
+        const isUnsupported = this.#rules.isUnserved(response);
+        const isAccepted = idempotent ? isFinal(response.status) : !this.#rules.isUntaken(response);
+        if (isAccepted && !isUnsupported) {
+          if (response.status < 500) this.endpoints.answered(endpoint);
           else this.endpoints.failed(endpoint);
-          return answer;
+          return response;
         }
-        const cause = `${answer.status}: ${answer.body.trim().slice(0, 200)}`;
-        failed.set(endpoint, { kind: isUnserved ? 'unserved' : 'refused', cause, answer });
+        const cause = `${response.status}: ${response.body.trim().slice(0, 200)}`;
+        failures.set(endpoint, {
+          kind: isUnsupported ? 'unserved' : 'refused',
+          cause,
+          answer: response,
+        });
         this.endpoints.failed(endpoint);
         continue;
       }
       request.signal?.throwIfAborted();
       this.endpoints.failed(endpoint);
       const { kind, error } = result.failure;
-      failed.set(endpoint, { kind, cause: error });
-      if (kind === 'unknown' && !idempotent) throw unknownOutcome(request, endpoint, error);
+      failures.set(endpoint, { kind, cause: error });
+      if (kind === 'unknown' && !idempotent) throw unknownOutcomeError(request, endpoint, error);
     }
     return undefined;
   }
@@ -212,7 +222,7 @@ function isFinal(status: number): boolean {
   return status < 500 || status === 501;
 }
 
-function unknownOutcome(
+function unknownOutcomeError(
   request: Pick<HttpRequest, 'method' | 'path'>,
   endpoint: string,
   error: Error,
@@ -235,41 +245,41 @@ type Json = Readonly<Record<string, unknown>>;
  */
 export async function askJson(
   sender: EtcdSender,
-  { body, ...asked }: Pick<HttpRequest, 'method' | 'path'> & { readonly body?: Json | undefined },
+  { body, ...target }: Pick<HttpRequest, 'method' | 'path'> & { readonly body?: Json | undefined },
   { signal, timeoutMs }: CallOptions,
-  { code, look }: { readonly code: ClientErrorCode; readonly look: string },
+  { code, look: checkHint }: { readonly code: ClientErrorCode; readonly look: string },
 ): Promise<Json> {
   const text = body === undefined ? undefined : JSON.stringify(body);
-  const request = { ...asked, signal, body: text, contentType: 'application/json' };
-  const idempotent = asked.method === 'GET';
-  const answer = await sender.send(request, { idempotent, timeoutMs });
-  const json = parseJson(answer.body) ?? {};
-  if (answer.status >= 200 && answer.status < 300) return json;
+  const request = { ...target, signal, body: text, contentType: 'application/json' };
+  const idempotent = target.method === 'GET';
+  const response = await sender.send(request, { idempotent, timeoutMs });
+  const json = parseJson(response.body) ?? {};
+  if (response.status >= 200 && response.status < 300) return json;
   const message = json['message'];
-  const reason = typeof message === 'string' ? message : answer.body.trim();
-  const said = `${asked.method} ${asked.path}: ${answer.status} ${reason}`;
-  const details = { status: answer.status, message: reason };
-  if (idempotent || answer.status < 500) throw new ClientError(code, said, { details });
-  const cure = `. The change may still be applied; ${look} before you retry`;
-  throw new ClientError('E_UNKNOWN_OUTCOME', said + cure, { details });
+  const reason = typeof message === 'string' ? message : response.body.trim();
+  const summary = `${target.method} ${target.path}: ${response.status} ${reason}`;
+  const details = { status: response.status, message: reason };
+  if (idempotent || response.status < 500) throw new ClientError(code, summary, { details });
+  const advice = `. The change may still be applied; ${checkHint} before you retry`;
+  throw new ClientError('E_UNKNOWN_OUTCOME', summary + advice, { details });
 }
 
 /** Throws the error that corresponds to an unsuccessful response from the keys API. */
-export function throwAnswer(answer: Answered, write: boolean): never {
-  const error = parseError(answer);
+export function throwAnswer(response: Answered, isWrite: boolean): never {
+  const error = parseError(response);
   if (error === undefined) {
-    const code = write && answer.status >= 500 ? 'E_UNKNOWN_OUTCOME' : 'E_BAD_ANSWER';
+    const code = isWrite && response.status >= 500 ? 'E_UNKNOWN_OUTCOME' : 'E_BAD_ANSWER';
     throw new ClientError(
       code,
-      `${answer.endpoint} responded with status ${answer.status}: ${answer.body.slice(0, 200)}`,
+      `${response.endpoint} responded with status ${response.status}: ${response.body.slice(0, 200)}`,
     );
   }
-  if (write && error.errorCode === 300) {
+  if (isWrite && error.errorCode === 300) {
     throw new ClientError(
       'E_UNKNOWN_OUTCOME',
-      `${answer.endpoint} returned no result: ${error.cause}. The write may still be applied`,
-      { details: { endpoint: answer.endpoint } },
+      `${response.endpoint} returned no result: ${error.cause}. The write may still be applied`,
+      { details: { endpoint: response.endpoint } },
     );
   }
-  throw new EtcdApiError({ ...error, status: answer.status, endpoint: answer.endpoint });
+  throw new EtcdApiError({ ...error, status: response.status, endpoint: response.endpoint });
 }

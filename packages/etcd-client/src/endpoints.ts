@@ -17,7 +17,7 @@ export class Endpoints {
   #urls: string[];
 
   constructor(urls: readonly string[]) {
-    this.#urls = [...new Set(urls.map(withoutSlash))];
+    this.#urls = [...new Set(urls.map(trimTrailingSlashes))];
   }
 
   /** Returns the URLs in order of preference. */
@@ -38,12 +38,12 @@ export class Endpoints {
   }
 
   replace(urls: readonly string[]): void {
-    const wanted = [...new Set(urls.map(withoutSlash))];
-    const kept = this.#urls.filter((url) => wanted.includes(url));
-    this.#urls = [...kept, ...wanted.filter((url) => !kept.includes(url))];
+    const newUrls = [...new Set(urls.map(trimTrailingSlashes))];
+    const retainedUrls = this.#urls.filter((url) => newUrls.includes(url));
+    this.#urls = [...retainedUrls, ...newUrls.filter((url) => !retainedUrls.includes(url))];
   }
 }
 
-function withoutSlash(url: string): string {
+function trimTrailingSlashes(url: string): string {
   return url.replace(/\/+$/, '');
 }

@@ -13,7 +13,7 @@ export class EtcdApiError extends CodedError<'E_ETCD_API'> {
   readonly index: number;
   readonly status: number;
 
-  constructor(answer: {
+  constructor(response: {
     readonly errorCode: number;
     readonly message: string;
     readonly cause: string;
@@ -21,14 +21,14 @@ export class EtcdApiError extends CodedError<'E_ETCD_API'> {
     readonly status: number;
     readonly endpoint: string;
   }) {
-    super('E_ETCD_API', `${answer.errorCode}: ${answer.message} (${answer.cause})`, {
-      details: { endpoint: answer.endpoint },
+    super('E_ETCD_API', `${response.errorCode}: ${response.message} (${response.cause})`, {
+      details: { endpoint: response.endpoint },
     });
-    this.errorCode = answer.errorCode;
-    this.reason = answer.message;
-    this.what = answer.cause;
-    this.index = answer.index;
-    this.status = answer.status;
+    this.errorCode = response.errorCode;
+    this.reason = response.message;
+    this.what = response.cause;
+    this.index = response.index;
+    this.status = response.status;
   }
 }
 
@@ -50,11 +50,11 @@ export type ClientErrorCode =
 export class ClientError extends CodedError<ClientErrorCode> {}
 
 /** etcd's error codes for "Key not found", "Compare failed" and "Key already exists". */
-const unmet: ReadonlySet<number> = new Set([100, 101, 105]);
+const unmetConditionCodes: ReadonlySet<number> = new Set([100, 101, 105]);
 
 /** Whether a request failed because its precondition did not hold. */
 export function isUnmetCondition(error: unknown): error is EtcdApiError {
-  return error instanceof EtcdApiError && unmet.has(error.errorCode);
+  return error instanceof EtcdApiError && unmetConditionCodes.has(error.errorCode);
 }
 
 /** Whether `error` is an `EtcdApiError` with the given `errorCode`. */

@@ -39,15 +39,15 @@ export class Keys {
   /** Rejects with `EtcdApiError` 100 if the key does not exist. The key of the root node is ''. */
   async get(key: string, options: GetOptions = {}): Promise<KeyResponse> {
     const { recursive, sorted, quorum } = options;
-    const query = form({ quorum, recursive, sorted });
+    const query = encodeForm({ quorum, recursive, sorted });
     const path = keyPath(key, query);
     const { signal, timeoutMs } = options;
-    const answer = await this.#sender.send(
+    const response = await this.#sender.send(
       { method: 'GET', path, signal },
       { idempotent: true, timeoutMs },
     );
-    if (answer.status !== 200) throwAnswer(answer, false);
-    return parseKeyResponse(answer);
+    if (response.status !== 200) throwAnswer(response, false);
+    return parseKeyResponse(response);
   }
 
   /**
@@ -60,13 +60,13 @@ export class Keys {
     const { ttl, dir, prevValue, prevIndex, prevExist, refresh } = options;
     // Like etcd's own client, send conditions in the query and content in the form body, both
     // sorted by name.
-    const query = form({ dir, prevExist, prevIndex, prevValue, refresh });
-    return this.#write('PUT', keyPath(key, query), options, form({ ttl, value }));
+    const query = encodeForm({ dir, prevExist, prevIndex, prevValue, refresh });
+    return this.#write('PUT', keyPath(key, query), options, encodeForm({ ttl, value }));
   }
 
   /** Creates an in-order key, whose name the server generates, in the directory `key`. */
   createInOrder(key: string, value: string, options: SetOptions = {}): Promise<KeyResponse> {
-    return this.#write('POST', keyPath(key), options, form({ ttl: options.ttl, value }));
+    return this.#write('POST', keyPath(key), options, encodeForm({ ttl: options.ttl, value }));
   }
 
   /**
@@ -75,7 +75,7 @@ export class Keys {
    */
   delete(key: string, options: DeleteOptions = {}): Promise<KeyResponse> {
     const { recursive, dir, prevValue, prevIndex } = options;
-    const query = form({ dir, prevIndex, prevValue, recursive });
+    const query = encodeForm({ dir, prevIndex, prevValue, recursive });
     return this.#write('DELETE', keyPath(key, query), options, undefined);
   }
 
@@ -86,12 +86,12 @@ export class Keys {
     body: string | undefined,
   ): Promise<KeyResponse> {
     const { signal, timeoutMs } = options;
-    const answer = await this.#sender.send(
+    const response = await this.#sender.send(
       { method, path, body, signal },
       { idempotent: false, timeoutMs },
     );
-    if (answer.status !== 200 && answer.status !== 201) throwAnswer(answer, true);
-    return parseKeyResponse(answer, 'E_UNKNOWN_OUTCOME');
+    if (response.status !== 200 && response.status !== 201) throwAnswer(response, true);
+    return parseKeyResponse(response, 'E_UNKNOWN_OUTCOME');
   }
 }
 
@@ -102,7 +102,9 @@ export function keyPath(key: string, query = ''): string {
   return query === '' ? path : `${path}?${query}`;
 }
 
-function form(fields: Readonly<Record<string, string | number | boolean | undefined>>): string {
+function encodeForm(
+  fields: Readonly<Record<string, string | number | boolean | undefined>>,
+): string {
   const pairs: string[] = [];
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined || (value === false && name !== 'prevExist')) continue;

@@ -71,7 +71,7 @@ export type AnswerStream = Readable & Pick<IncomingMessage, 'statusCode' | 'head
  * A response whose headers have arrived and whose body is still streaming. The caller must call
  * `done` when it has finished reading.
  */
-export type OpenAnswer = {
+export type StreamingResponse = {
   readonly response: AnswerStream;
   readonly done: () => void;
   /** Returns the reason (timeout or abort) if the client itself ended the request. */
@@ -79,13 +79,15 @@ export type OpenAnswer = {
 };
 
 export type OpenResult =
-  | ({ readonly ok: true } & OpenAnswer)
+  | ({ readonly ok: true } & StreamingResponse)
   | { readonly ok: false; readonly failure: HttpFailure };
 
-type Opened = Extract<OpenResult, { ok: true }> | (Extract<OpenResult, { ok: false }> & Stale);
+type OpenAttempt =
+  | Extract<OpenResult, { ok: true }>
+  | (Extract<OpenResult, { ok: false }> & Staleness);
 
 /** `stale` is true if the server had already closed the reused connection. */
-type Stale = { readonly stale: boolean };
+type Staleness = { readonly stale: boolean };
 
 /** The transport that carries requests to an endpoint. */
 export interface Exchange {
@@ -97,9 +99,9 @@ export interface Exchange {
 
 /** The HTTP transport, which pools keep-alive connections for each endpoint. */
 export class Connections implements Exchange {
-  readonly #plain = new Agent({ keepAlive: true, maxFreeSockets: 256 });
-  readonly #tls: TlsAgent;
-  readonly #pem: SecureContextOptions;
+  readonly #httpAgent = new Agent({ keepAlive: true, maxFreeSockets: 256 });
+  readonly #httpsAgent: TlsAgent;
+  readonly #tlsOptions: SecureContextOptions;
   readonly #secureContext: (() => SecureContext) | undefined;
   readonly #takesAnyCertificate: boolean | undefined;
   readonly #dialMap: DialMap;
@@ -108,14 +110,14 @@ export class Connections implements Exchange {
   readonly #onRequest: ConnectionOptions['onRequest'];
   readonly #onConnect: ConnectionOptions['onConnect'];
   /** The time of the last write request to each endpoint. */
-  readonly #askedAt = new Map<string, number>();
+  readonly #lastWriteAt = new Map<string, number>();
 
   constructor(options: ConnectionOptions = {}) {
     this.#dialMap = options.dialMap ?? ((host) => host);
     this.#dialTimeoutMs = options.dialTimeoutMs ?? 1_000;
-    this.#authorization = basicHeader(options);
+    this.#authorization = basicAuthHeader(options);
     const { ca, cert, key, ciphers } = options;
-    this.#pem = {
+    this.#tlsOptions = {
       minVersion: 'TLSv1.2',
       ...(ca === undefined ? {} : { ca: [...ca] }),
       ...(cert === undefined ? {} : { cert }),
@@ -124,7 +126,7 @@ export class Connections implements Exchange {
     };
     this.#secureContext = options.secureContext;
     this.#takesAnyCertificate = options.takesAnyCertificate;
-    this.#tls = new TlsAgent({ keepAlive: true, ...this.#pem });
+    this.#httpsAgent = new TlsAgent({ keepAlive: true, ...this.#tlsOptions });
     this.#onRequest = options.onRequest;
     this.#onConnect = options.onConnect;
   }
@@ -136,10 +138,11 @@ export class Connections implements Exchange {
   async exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
     this.#onRequest?.(endpoint, request);
     const isRead = request.method === 'GET' || request.method === 'HEAD';
-    if (!isRead && this.#hasRested(endpoint)) await noticeEnds();
-    const first = await this.#open(endpoint, request, 'kept');
-    const again = !first.ok && first.stale && isRead && request.signal?.aborted !== true;
-    const opened = again ? await this.#open(endpoint, request, 'new') : first;
+    if (!isRead && this.#wasIdle(endpoint)) await detectClosedConnections();
+    const firstAttempt = await this.#open(endpoint, request, 'kept');
+    const shouldRetry =
+      !firstAttempt.ok && firstAttempt.stale && isRead && request.signal?.aborted !== true;
+    const opened = shouldRetry ? await this.#open(endpoint, request, 'new') : firstAttempt;
     if (!opened.ok) return { ok: false, failure: opened.failure };
     const { response, done, endedBy } = opened;
     try {
@@ -161,7 +164,7 @@ export class Connections implements Exchange {
     return this.#open(endpoint, request, 'kept');
   }
 
-  #open(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): Promise<Opened> {
+  #open(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): Promise<OpenAttempt> {
     return new Promise((resolve) => {
       const { signal, timeoutMs } = request;
       const fail = (kind: HttpFailure['kind'], error: unknown, stale = false): void => {
@@ -175,49 +178,49 @@ export class Connections implements Exchange {
       try {
         client = this.#request(endpoint, request, connection);
       } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
-        fail('unusable', new Error(`cannot send a request to ${endpoint}: ${why}`));
+        const reason = error instanceof Error ? error.message : String(error);
+        fail('unusable', new Error(`cannot send a request to ${endpoint}: ${reason}`));
         return;
       }
       let sent = false;
-      let ended: Error | undefined;
-      const end = (reason: unknown): void => {
-        ended = asError(reason);
-        client.destroy(ended);
+      let abortReason: Error | undefined;
+      const abort = (reason: unknown): void => {
+        abortReason = asError(reason);
+        client.destroy(abortReason);
       };
-      const onAbort = (): void => end(signal?.reason);
-      const timer = limit(timeoutMs, () =>
-        end(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`)),
+      const onAbort = (): void => abort(signal?.reason);
+      const timer = startTimeout(timeoutMs, () =>
+        abort(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`)),
       );
-      const dial = limit(this.#dialTimeoutMs, () => end(new Error('dial timed out')));
+      const dialTimer = startTimeout(this.#dialTimeoutMs, () => abort(new Error('dial timed out')));
       const done = (): void => {
         timer?.cancel();
-        dial?.cancel();
+        dialTimer?.cancel();
         signal?.removeEventListener('abort', onAbort);
       };
       signal?.addEventListener('abort', onAbort, { once: true });
       // No request bytes are sent until the connection is established, which includes the TLS
       // handshake.
-      const onUp = (): void => {
+      const onConnected = (): void => {
         sent = true;
-        dial?.cancel();
+        dialTimer?.cancel();
       };
       client.on('socket', (socket) => {
         if (client.reusedSocket) {
-          onUp();
+          onConnected();
           return;
         }
         socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => {
-          onUp();
+          onConnected();
           this.#onConnect?.(endpoint);
         });
       });
       client.on('response', (response) => {
-        resolve({ ok: true, response, done, endedBy: () => ended });
+        resolve({ ok: true, response, done, endedBy: () => abortReason });
       });
       client.on('error', (error) => {
         done();
-        if (sent) fail('unknown', error, client.reusedSocket && ended === undefined);
+        if (sent) fail('unknown', error, client.reusedSocket && abortReason === undefined);
         else fail(signal?.aborted === true ? 'aborted' : 'not-sent', error);
       });
       client.end(request.body);
@@ -225,15 +228,15 @@ export class Connections implements Exchange {
   }
 
   close(): void {
-    this.#plain.destroy();
-    this.#tls.destroy();
+    this.#httpAgent.destroy();
+    this.#httpsAgent.destroy();
   }
 
-  #hasRested(endpoint: string): boolean {
+  #wasIdle(endpoint: string): boolean {
     const now = systemClock.now();
-    const askedAt = this.#askedAt.get(endpoint);
-    this.#askedAt.set(endpoint, now);
-    return askedAt !== undefined && now - askedAt > restMs;
+    const lastWriteAt = this.#lastWriteAt.get(endpoint);
+    this.#lastWriteAt.set(endpoint, now);
+    return lastWriteAt !== undefined && now - lastWriteAt > idleThresholdMs;
   }
 
   #request(endpoint: string, request: HttpRequest, connection: 'kept' | 'new'): ClientRequest {
@@ -250,51 +253,52 @@ export class Connections implements Exchange {
     }
     const secure = url.protocol === 'https:';
     const hostname = unbracketed(url.hostname);
-    const kept = secure ? this.#tls : this.#plain;
+    const pooledAgent = secure ? this.#httpsAgent : this.#httpAgent;
     const options: RequestOptions = {
       host: this.#dialMap(hostname),
       port: url.port === '' ? (secure ? 443 : 80) : Number(url.port),
       method: request.method,
       path: request.path,
       headers,
-      agent: connection === 'kept' ? kept : false,
+      agent: connection === 'kept' ? pooledAgent : false,
     };
     if (!secure) return httpRequest(options);
     const secureContext = this.#secureContext?.();
-    const trust = secureContext === undefined ? this.#pem : { secureContext };
+    const trust = secureContext === undefined ? this.#tlsOptions : { secureContext };
     const identity = serverIdentity(hostname, this.#takesAnyCertificate);
     return httpsRequest({ ...options, ...trust, ...identity });
   }
 }
 
-function basicHeader({ username, password = '' }: ConnectionOptions): string | undefined {
+function basicAuthHeader({ username, password = '' }: ConnectionOptions): string | undefined {
   if (username === undefined || username === '') return undefined;
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
 /** A member that is shutting down closes connections that have been idle for longer than this. */
-const restMs = 50;
+const idleThresholdMs = 50;
 
 /**
  * Lets Node notice and discard pooled connections that the server closed while this process was
  * busy. A write sent on such a connection would have an unknown outcome.
  */
-async function noticeEnds(): Promise<void> {
-  for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+async function detectClosedConnections(): Promise<void> {
+  for (let iteration = 0; iteration < 3; iteration += 1)
+    await new Promise((resolve) => setImmediate(resolve));
 }
 
 /**
  * Calls `onTimeout` after `delayMs` and one more poll for I/O. Node runs timers before it polls
  * sockets, and data that arrived while this process was busy must not count as late.
  */
-function limit(delayMs: number | undefined, onOver: () => void): Timer | undefined {
+function startTimeout(delayMs: number | undefined, onTimeout: () => void): Timer | undefined {
   if (delayMs === undefined) return undefined;
-  let last: NodeJS.Immediate | undefined;
-  const onDue = (): void => void (last = setImmediate(onOver));
-  const timer = systemClock.setTimer(Math.max(0, delayMs), onDue, { background: true });
+  let immediate: NodeJS.Immediate | undefined;
+  const onTimer = (): void => void (immediate = setImmediate(onTimeout));
+  const timer = systemClock.setTimer(Math.max(0, delayMs), onTimer, { background: true });
   const cancel = (): void => {
     timer.cancel();
-    clearImmediate(last);
+    clearImmediate(immediate);
   };
   return { cancel };
 }

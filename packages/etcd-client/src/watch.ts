@@ -27,52 +27,52 @@ export async function* watchKey(
   options: WatchOptions = {},
 ): AsyncGenerator<KeyResponse, void, undefined> {
   const { signal } = options;
-  let waitIndex = options.waitIndex ?? (await currentIndex(sender, key, signal)) + 1;
-  const pauses = backoff({ firstMs: 10, maxMs: 1_000 });
+  let waitIndex = options.waitIndex ?? (await fetchCurrentIndex(sender, key, signal)) + 1;
+  const retryBackoff = backoff({ firstMs: 10, maxMs: 1_000 });
   while (signal?.aborted !== true) {
-    const outcome = await nextEvent(sender, key, { ...options, waitIndex });
+    const outcome = await pollForEvent(sender, key, { ...options, waitIndex });
     if (isAborted(signal)) return;
     if (outcome.event === undefined) {
       waitIndex = Math.max(waitIndex, outcome.seenIndex + 1);
-      await sender.clock.sleep(pauses.next(), { signal }).catch(() => undefined);
+      await sender.clock.sleep(retryBackoff.next(), { signal }).catch(() => undefined);
       continue;
     }
-    pauses.reset();
+    retryBackoff.reset();
     waitIndex = Math.max(waitIndex, outcome.event.node.modifiedIndex) + 1;
     yield outcome.event;
   }
 }
 
-async function currentIndex(
+async function fetchCurrentIndex(
   sender: EtcdSender,
   key: string,
   signal: AbortSignal | undefined,
 ): Promise<number> {
   // Use a quorum read. A lagging member would report an old index, and past changes would be
   // reported as new.
-  const answer = await sender.send(
+  const response = await sender.send(
     { method: 'GET', path: keyPath(key, 'quorum=true'), signal },
     { idempotent: true },
   );
-  const index = Number(answer.headers['x-etcd-index'] ?? Number.NaN);
+  const index = Number(response.headers['x-etcd-index'] ?? Number.NaN);
   if (Number.isInteger(index)) return index;
   throw new ClientError(
     'E_BAD_ANSWER',
-    `the response from ${answer.endpoint} has no X-Etcd-Index header`,
+    `the response from ${response.endpoint} has no X-Etcd-Index header`,
   );
 }
 
 /** An event, or the index up to which the long poll is known to have found no event (0 if unknown). */
-type Outcome =
+type PollResult =
   | { readonly event: KeyResponse }
   | { readonly event: undefined; readonly seenIndex: number };
 
 /** Performs one long poll. */
-async function nextEvent(
+async function pollForEvent(
   sender: EtcdSender,
   key: string,
   options: WatchOptions & { readonly waitIndex: number },
-): Promise<Outcome> {
+): Promise<PollResult> {
   const recursive = options.recursive === true ? 'recursive=true&' : '';
   const path = keyPath(key, `${recursive}wait=true&waitIndex=${options.waitIndex}`);
   const endpoint = sender.endpoints.list()[0];
@@ -84,13 +84,16 @@ async function nextEvent(
     if (!isAborted(signal)) sender.endpoints.failed(endpoint);
     return { event: undefined, seenIndex: 0 };
   }
-  const answer = { ...result.answer, endpoint };
-  if (answer.status >= 500 || answer.body.trim() === '') {
+  const response = { ...result.answer, endpoint };
+  if (response.status >= 500 || response.body.trim() === '') {
     sender.endpoints.failed(endpoint);
-    return { event: undefined, seenIndex: answer.status === 200 ? emptyUpTo(answer) : 0 };
+    return {
+      event: undefined,
+      seenIndex: response.status === 200 ? lastScannedIndex(response) : 0,
+    };
   }
-  if (answer.status !== 200) throwAnswer(answer, false);
-  return { event: parseKeyResponse(answer) };
+  if (response.status !== 200) throwAnswer(response, false);
+  return { event: parseKeyResponse(response) };
 }
 
 /**
@@ -100,10 +103,11 @@ async function nextEvent(
  * history while other keys are written. Only a body with a delimited end counts, because any other
  * may have been truncated.
  */
-function emptyUpTo({ headers }: Answered): number {
-  const marked = headers['transfer-encoding'] === 'chunked' || headers['content-length'] === '0';
+function lastScannedIndex({ headers }: Answered): number {
+  const isDelimited =
+    headers['transfer-encoding'] === 'chunked' || headers['content-length'] === '0';
   const index = Number(headers['x-etcd-index'] ?? 0);
-  return marked && Number.isInteger(index) ? index : 0;
+  return isDelimited && Number.isInteger(index) ? index : 0;
 }
 
 function isAborted(signal: AbortSignal | undefined): boolean {

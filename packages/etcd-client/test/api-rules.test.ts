@@ -6,7 +6,7 @@ import { fakeMember, sendJson, written } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 import { ours } from './support/etcdctl.js';
 
-const silentV2 = (): Promise<FakeMember> =>
+const fakeEtcdWithoutV2 = (): Promise<FakeMember> =>
   fakeMember((response, { path }) => {
     if (path === '/version') sendJson(response, 200, { etcdserver: '3.4.23' });
     else response.writeHead(404).end('404 page not found\n');
@@ -22,22 +22,22 @@ describe('an etcd without the v2 API', () => {
     ['cluster-health'],
     ['user', 'list'],
     ['auth', 'enable'],
-  ])('is reported as the cause by etcdctl %s', async (...words) => {
-    const { url } = await silentV2();
+  ])('is reported as the cause by etcdctl %s', async (...args) => {
+    const { url } = await fakeEtcdWithoutV2();
 
-    const ran = await ours(words, { endpoints: url });
+    const result = await ours(args, { endpoints: url });
 
-    expect(ran.code).not.toBe(0);
-    expect(ran.stderr).toContain(reason);
+    expect(result.code).not.toBe(0);
+    expect(result.stderr).toContain(reason);
   });
 
   it('is skipped when another member serves the API', async () => {
-    const [without, member] = [
-      await silentV2(),
+    const [withoutV2Api, member] = [
+      await fakeEtcdWithoutV2(),
       await fakeMember((response) => sendJson(response, 200, written)),
     ];
 
-    const { endpoint } = await client([without.url, member.url]).keys.set('/a', '1');
+    const { endpoint } = await client([withoutV2Api.url, member.url]).keys.set('/a', '1');
 
     expect(endpoint).toBe(member.url);
   });
@@ -46,7 +46,7 @@ describe('an etcd without the v2 API', () => {
     ['2.3.8', undefined],
     ['3.5.12', expect.stringMatching(/start it with --enable-v2$/)],
     ['3.6.0', expect.stringContaining('use 3.5 or older')],
-  ])('gets the right advice for version %s', (version, said) => {
-    expect(withoutV2(version)).toEqual(said);
+  ])('gets the right advice for version %s', (version, expected) => {
+    expect(withoutV2(version)).toEqual(expected);
   });
 });

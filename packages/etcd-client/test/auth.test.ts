@@ -6,13 +6,13 @@ import { fakeMember, sendJson, written } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
 /** Starts a fake member that responds to every request with `status` and `body`. */
-function answering(status: number, body: unknown): Promise<FakeMember> {
+function memberResponding(status: number, body: unknown): Promise<FakeMember> {
   return fakeMember((response) => sendJson(response, status, body));
 }
 
 describe('AuthApi', () => {
   it('sends the requests that etcd expects', async () => {
-    const member = await answering(200, {});
+    const member = await memberResponding(200, {});
     const { auth } = client([member.url]);
     const permissions = { read: ['/a*'], write: [] };
 
@@ -27,7 +27,7 @@ describe('AuthApi', () => {
     await auth.revoke('r', permissions);
     await auth.removeRole('r');
 
-    const nothing = '"permissions":{"kv":{"read":null,"write":null}}';
+    const noPermissions = '"permissions":{"kv":{"read":null,"write":null}}';
     expect(member.seen.map(({ method, path, body }) => `${method} ${path} ${body}`.trim())).toEqual(
       [
         'PUT /v2/auth/enable',
@@ -36,43 +36,43 @@ describe('AuthApi', () => {
         'PUT /v2/auth/users/bob {"user":"bob","roles":null,"grant":["r"]}',
         'PUT /v2/auth/users/bob {"user":"bob","roles":null,"revoke":["r"]}',
         'DELETE /v2/auth/users/bob',
-        `PUT /v2/auth/roles/r {"role":"r",${nothing}}`,
-        `PUT /v2/auth/roles/r {"role":"r",${nothing},"grant":{"kv":{"read":["/a*"],"write":[]}}}`,
-        `PUT /v2/auth/roles/r {"role":"r",${nothing},"revoke":{"kv":{"read":["/a*"],"write":[]}}}`,
+        `PUT /v2/auth/roles/r {"role":"r",${noPermissions}}`,
+        `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"grant":{"kv":{"read":["/a*"],"write":[]}}}`,
+        `PUT /v2/auth/roles/r {"role":"r",${noPermissions},"revoke":{"kv":{"read":["/a*"],"write":[]}}}`,
         'DELETE /v2/auth/roles/r',
       ],
     );
   });
 
   it("parses a user's roles from objects or names, and treats missing lists as empty", async () => {
-    const whole = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
-    const listed = await answering(200, {
-      users: [{ user: 'bob', roles: [whole] }, { user: 'x' }],
+    const fullRole = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
+    const listMember = await memberResponding(200, {
+      users: [{ user: 'bob', roles: [fullRole] }, { user: 'x' }],
     });
-    const one = await answering(200, { user: 'bob', roles: ['r', 's'] });
-    const empty = await answering(200, { users: null });
+    const userMember = await memberResponding(200, { user: 'bob', roles: ['r', 's'] });
+    const emptyMember = await memberResponding(200, { users: null });
 
-    const users = await client([listed.url]).auth.users();
-    const bob = await client([one.url]).auth.user('bob');
-    const none = await client([empty.url]).auth.users();
+    const users = await client([listMember.url]).auth.users();
+    const bob = await client([userMember.url]).auth.user('bob');
+    const noUsers = await client([emptyMember.url]).auth.users();
 
     expect(users).toEqual([
       { name: 'bob', roles: ['r'] },
       { name: 'x', roles: [] },
     ]);
     expect(bob).toEqual({ name: 'bob', roles: ['r', 's'] });
-    expect(none).toEqual([]);
+    expect(noUsers).toEqual([]);
   });
 
   it('parses roles and the auth status', async () => {
     const role = { role: 'r', permissions: { kv: { read: ['/a'], write: null } } };
-    const roles = await answering(200, { roles: [role] });
-    const on = await answering(200, { enabled: true });
+    const rolesMember = await memberResponding(200, { roles: [role] });
+    const enabledMember = await memberResponding(200, { enabled: true });
 
-    const listed = await client([roles.url]).auth.roles();
-    const enabled = await client([on.url]).auth.isEnabled();
+    const roles = await client([rolesMember.url]).auth.roles();
+    const enabled = await client([enabledMember.url]).auth.isEnabled();
 
-    expect(listed).toEqual([{ name: 'r', permissions: { read: ['/a'], write: [] } }]);
+    expect(roles).toEqual([{ name: 'r', permissions: { read: ['/a'], write: [] } }]);
     expect(enabled).toBe(true);
   });
 
@@ -81,43 +81,46 @@ describe('AuthApi', () => {
     [409, 'write', 'E_AUTH_REFUSED'],
     [500, 'write', 'E_UNKNOWN_OUTCOME'],
   ])('maps status %d for a %s to %s', async (status, kind, code) => {
-    const member = await answering(status, { message: 'because' });
+    const member = await memberResponding(status, { message: 'because' });
     const { auth } = client([member.url]);
 
-    const asked = kind === 'read' ? auth.users() : auth.addRole('r');
+    const request = kind === 'read' ? auth.users() : auth.addRole('r');
 
-    await expect(asked).rejects.toMatchObject({ code, details: { status, message: 'because' } });
+    await expect(request).rejects.toMatchObject({ code, details: { status, message: 'because' } });
   });
 });
 
 describe('credentials', () => {
-  async function headersOf(credentials: {
+  async function recordAuthHeaders(credentials: {
     username?: string;
     password?: string;
   }): Promise<(string | undefined)[]> {
-    const seen: (string | undefined)[] = [];
+    const headers: (string | undefined)[] = [];
     const member = await fakeMember((response) => {
-      seen.push(response.req.headers.authorization);
+      headers.push(response.req.headers.authorization);
       sendJson(response, 200, { ...written, members: [] });
     });
     const etcd = client([member.url], credentials);
     await etcd.keys.set('/a', '1');
     await etcd.members.list();
     await etcd.watch('/a', { waitIndex: 7 }).next();
-    return seen;
+    return headers;
   }
 
   it('are sent with key, member and watch requests', async () => {
     const header = `Basic ${Buffer.from('bé:p:w').toString('base64')}`;
 
-    const seen = await headersOf({ username: 'bé', password: 'p:w' });
+    const headers = await recordAuthHeaders({ username: 'bé', password: 'p:w' });
 
-    expect(seen).toEqual([header, header, header]);
+    expect(headers).toEqual([header, header, header]);
   });
 
-  it.each([{}, { username: '' }, { password: 'alone' }])('are not sent for %j', async (given) => {
-    const seen = await headersOf(given);
+  it.each([{}, { username: '' }, { password: 'alone' }])(
+    'are not sent for %j',
+    async (credentials) => {
+      const headers = await recordAuthHeaders(credentials);
 
-    expect(seen).toEqual([undefined, undefined, undefined]);
-  });
+      expect(headers).toEqual([undefined, undefined, undefined]);
+    },
+  );
 });

@@ -11,7 +11,7 @@ import { apiOf } from '../src/etcdctl/which-api.js';
 import { patient } from './support/etcdctl.js';
 import { installed, ourEtcd, ourNewerEtcd, realEtcd, startServer } from './support/servers.js';
 
-type Ran = { code: number | null; stdout: string; stderr: string };
+type RunResult = { code: number | null; stdout: string; stderr: string };
 type Variables = Readonly<Record<string, string>>;
 
 /**
@@ -29,32 +29,32 @@ class Shell {
     this.#context = context;
   }
 
-  start(line: string): { readonly ran: Ran; readonly exited: Promise<Ran> } {
+  start(line: string): { readonly ran: RunResult; readonly exited: Promise<RunResult> } {
     const [command = '', input = ''] = line.split(' <');
-    const words = command.split(' ');
-    const first = words.findIndex((word) => !/^[A-Z_]+=/.test(word));
-    const variables = words.slice(0, first).map((word) => word.split('='));
+    const args = command.split(' ');
+    const commandIndex = args.findIndex((arg) => !/^[A-Z_]+=/.test(arg));
+    const variables = args.slice(0, commandIndex).map((arg) => arg.split('='));
     const env = {
       ETCDCTL_ENDPOINTS: this.url,
       ...patient,
       ...(Object.fromEntries(variables) as Variables),
     };
     const program = join(import.meta.dirname, '../bin/etcdctl.js');
-    const given = words.slice(first);
-    const isV2 = this.hasV2 && apiOf(given, (env as Variables)['ETCDCTL_API']) === '2';
+    const commandArgs = args.slice(commandIndex);
+    const isV2 = this.hasV2 && apiOf(commandArgs, (env as Variables)['ETCDCTL_API']) === '2';
     // On a busy machine, hashing a password can exceed the v2 default timeout of 2 s.
-    const limits = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
-    const child = spawn(process.execPath, [program, ...limits, ...given], { env });
+    const timeoutFlags = isV2 ? ['--timeout=60s', '--total-timeout=60s'] : [];
+    const child = spawn(process.execPath, [program, ...timeoutFlags, ...commandArgs], { env });
     this.#context.onTestFinished(() => void child.kill('SIGKILL'));
-    const ran: Ran = { code: null, stdout: '', stderr: '' };
-    child.stdout.on('data', (chunk) => (ran.stdout += String(chunk)));
-    child.stderr.on('data', (chunk) => (ran.stderr += String(chunk)));
+    const result: RunResult = { code: null, stdout: '', stderr: '' };
+    child.stdout.on('data', (chunk) => (result.stdout += String(chunk)));
+    child.stderr.on('data', (chunk) => (result.stderr += String(chunk)));
     child.stdin.on('error', () => undefined).end(input);
-    const exited = once(child, 'close').then(() => Object.assign(ran, { code: child.exitCode }));
-    return { ran, exited };
+    const exited = once(child, 'close').then(() => Object.assign(result, { code: child.exitCode }));
+    return { ran: result, exited };
   }
 
-  run(line: string): Promise<Ran> {
+  run(line: string): Promise<RunResult> {
     return this.start(line).exited;
   }
 
@@ -70,20 +70,24 @@ class Shell {
   }
 }
 
-async function shellOn(program: string, context: TestContext, ...flags: string[]): Promise<Shell> {
-  const cheap = program === ourEtcd ? [] : ['--bcrypt-cost=4'];
-  const server = await startServer(program, undefined, [...cheap, ...flags]);
+async function startShell(
+  program: string,
+  context: TestContext,
+  ...flags: string[]
+): Promise<Shell> {
+  const cheapHashFlags = program === ourEtcd ? [] : ['--bcrypt-cost=4'];
+  const server = await startServer(program, undefined, [...cheapHashFlags, ...flags]);
   context.onTestFinished(() => server.stop());
   return new Shell(server.clientUrl, context);
 }
 
 const [v2, v3] = ['ETCDCTL_API=2', 'ETCDCTL_API=3'];
 const matching = (pattern: RegExp): string => expect.stringMatching(pattern) as string;
-const withBoth = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
+const dualApiServers = [ourEtcd, ...(installed(realEtcd) ? [realEtcd] : [])];
 
-describe.concurrent.for(withBoth)('etcdctl against %s with both APIs', (program) => {
+describe.concurrent.for(dualApiServers)('etcdctl against %s with both APIs', (program) => {
   it('protects the keys of both APIs when running a v2 script', async (context) => {
-    const shell = await shellOn(program, context);
+    const shell = await startShell(program, context);
     await shell.ok('user add root:pw', 'user add bob <secret\n', 'role add app');
     await shell.ok('role grant app --path /app/* --read', 'role grant app --path /app/* --write');
     await shell.ok('user grant bob --roles app');
@@ -118,7 +122,7 @@ describe.concurrent.for(withBoth)('etcdctl against %s with both APIs', (program)
   });
 
   it('warns on auth enable about the API without a root user, and completes on a retry', async (context) => {
-    const shell = await shellOn(program, context);
+    const shell = await startShell(program, context);
     expect(await shell.run('auth enable')).toMatchObject({
       code: 1,
       stderr: matching(/^auth: No root user/),
@@ -138,7 +142,7 @@ describe.concurrent.for(withBoth)('etcdctl against %s with both APIs', (program)
 
 describe.concurrent('etcdctl against a server with both APIs', () => {
   it('applies v3 permissions to v2 as far as v2 can express them', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok('role add app', 'role grant-permission app readwrite app/ --prefix');
     await shell.ok('role grant-permission app read app/ --prefix');
 
@@ -156,7 +160,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('applies a v2 grant only to the v3 range with a leading slash, and a revoke to all matching ranges', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok('role add r', 'role grant-permission r read  --prefix');
     await shell.ok('role grant-permission r read app/ --prefix');
     await shell.ok('role grant r --path /* --write', 'role grant r --path /app/* --write');
@@ -171,20 +175,20 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('keeps a v2 permission while any v3 range with the same pattern grants it', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
-    const inV2After = (line: string): Promise<string> => shell.ok(line, `${v2} role get r`);
+    const shell = await startShell(ourEtcd, context);
+    const v2RoleAfter = (line: string): Promise<string> => shell.ok(line, `${v2} role get r`);
     const readWrite = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n\t/x/*\n';
     const readOnly = 'Role: r\nKV Read:\n\t/x/*\nKV Write:\n';
     await shell.ok('role add r', 'role grant-permission r readwrite /x/ --prefix');
 
-    expect(await inV2After('role grant-permission r read x/ --prefix')).toBe(readWrite);
-    expect(await inV2After('role revoke-permission r /x/ --prefix')).toBe(readOnly);
+    expect(await v2RoleAfter('role grant-permission r read x/ --prefix')).toBe(readWrite);
+    expect(await v2RoleAfter('role revoke-permission r /x/ --prefix')).toBe(readOnly);
     expect((await shell.run('role revoke-permission r /x/ --prefix')).code).toBe(1);
-    expect(await inV2After('role revoke-permission r x/ --prefix')).not.toContain('/x/*');
+    expect(await v2RoleAfter('role revoke-permission r x/ --prefix')).not.toContain('/x/*');
   });
 
   it('keeps the password of a user that exists only in the other API on user add', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v3} user add carol:orig`, `${v3} user add svc --no-password`);
     await shell.ok(`${v2} user add root:orig`);
 
@@ -204,7 +208,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('warns that members can be changed through v3 when auth is enabled only in v2', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v2} user add root:pw`);
 
     expect((await shell.run('auth enable')).stderr).toMatch(
@@ -215,7 +219,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('revokes a deleted role from its users, and does not copy v3 grants to the v2 guest role', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok('user add bob:pw', 'role add guest', 'user grant-role bob guest');
 
     expect((await shell.run('role grant-permission guest read a')).stderr).toContain('not applied');
@@ -230,7 +234,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('lists and changes accounts that exist in only one API, and warns about the other', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v2} user add old:pw`, `${v3} user add new:pw`, 'role add app');
 
     expect(await shell.ok('user list')).toBe('new\nold\n');
@@ -248,7 +252,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('changes nothing when one API rejects the user', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok(`${v2} user add root:two`, `${v2} auth enable`);
 
     expect(await shell.run('user add bob --new-user-password pw')).toEqual({
@@ -263,21 +267,27 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('reports a change that fails halfway, and completes it on a retry', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
-    const faulty = createServer((request, response) => {
+    const shell = await startShell(ourEtcd, context);
+    const faultyProxy = createServer((request, response) => {
       const { url: path = '', method, headers } = request;
       if (['/v3/auth/role/add', '/v2/auth/roles/first'].includes(path) && method !== 'GET')
         request.socket.destroy();
       else {
-        const onward = forward(shell.url + path, { method, headers }, (got) => {
-          got.pipe(response.writeHead(got.statusCode ?? 500, got.headers));
-        });
-        request.pipe(onward);
+        const upstreamRequest = forward(
+          shell.url + path,
+          { method, headers },
+          (upstreamResponse) => {
+            upstreamResponse.pipe(
+              response.writeHead(upstreamResponse.statusCode ?? 500, upstreamResponse.headers),
+            );
+          },
+        );
+        request.pipe(upstreamRequest);
       }
     }).listen(0, '127.0.0.1');
-    context.onTestFinished(() => void faulty.close());
-    await once(faulty, 'listening');
-    const { port } = faulty.address() as AddressInfo;
+    context.onTestFinished(() => void faultyProxy.close());
+    await once(faultyProxy, 'listening');
+    const { port } = faultyProxy.address() as AddressInfo;
 
     expect(await shell.run(`--no-sync --endpoints 127.0.0.1:${port} role add app`)).toEqual({
       code: 1,
@@ -296,7 +306,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
   });
 
   it('keeps watching the API that the user may read', async (context) => {
-    const shell = await shellOn(ourEtcd, context);
+    const shell = await startShell(ourEtcd, context);
     await shell.ok(
       'user add root:pw',
       'user add bob:pw',
@@ -322,7 +332,7 @@ describe.concurrent('etcdctl against a server with both APIs', () => {
 
 describe.concurrent('etcdctl against a server with one API', () => {
   it('prints the usual output for a v2 script when v3 is disabled', async (context) => {
-    const shell = await shellOn(ourEtcd, context, '--enable-v3=false');
+    const shell = await startShell(ourEtcd, context, '--enable-v3=false');
     await shell.ok('user add root:pw', 'role add app', 'role grant app --path /a --read');
     const watch = shell.start('watch /a').ran;
 
@@ -335,11 +345,13 @@ describe.concurrent('etcdctl against a server with one API', () => {
     expect(await shell.ok('-u root:pw role list')).toBe('app\nguest\nroot\n');
   });
 
-  const withoutV2 = withBoth.map((one) => (one === ourEtcd ? ourNewerEtcd : one));
-  it.for(withoutV2)(
+  const v3OnlyServers = dualApiServers.map((server) =>
+    server === ourEtcd ? ourNewerEtcd : server,
+  );
+  it.for(v3OnlyServers)(
     'prompts for a password only once and reports no unprotected keys when %s has no v2 API',
     async (program, context) => {
-      const shell = await shellOn(
+      const shell = await startShell(
         program,
         context,
         ...(program === realEtcd ? ['--enable-v2=false'] : []),
@@ -357,10 +369,10 @@ describe.concurrent('etcdctl against a server with one API', () => {
     },
   );
 
-  it.runIf(withBoth.includes(realEtcd))(
+  it.runIf(dualApiServers.includes(realEtcd))(
     'warns on auth enable when it cannot reach the v3 API',
     async (context) => {
-      const shell = await shellOn(realEtcd, context, '--enable-grpc-gateway=false');
+      const shell = await startShell(realEtcd, context, '--enable-grpc-gateway=false');
       await shell.ok('user add root:pw');
 
       expect((await shell.run('get /none')).stderr).toContain('Key not found');

@@ -8,10 +8,10 @@ import { client } from './support/clients.js';
 import { fakeMember, fakeTcp, sendJson, written } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
-const working = (): Promise<FakeMember> =>
+const healthyMember = (): Promise<FakeMember> =>
   fakeMember((response) => sendJson(response, 200, written));
 
-const failureOf = (promise: Promise<unknown>): Promise<unknown> =>
+const captureError = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
     () => 'no failure',
     (error: unknown) => error,
@@ -24,12 +24,12 @@ const apiError = (errorCode: number, cause: string): Readonly<Record<string, unk
   index: 9,
 });
 
-type Behaviour = Parameters<typeof fakeMember>[0];
+type Behavior = Parameters<typeof fakeMember>[0];
 
-const leaderless: Behaviour = (response) =>
+const respondNoLeader: Behavior = (response) =>
   sendJson(response, 500, apiError(300, 'etcdserver: no leader'));
 
-const breakOff: Behaviour = (response) => {
+const truncateResponse: Behavior = (response) => {
   response.writeHead(200, { 'Content-Length': 100 });
   response.write('{"action":');
   setImmediate(() => response.socket?.destroy());
@@ -37,7 +37,7 @@ const breakOff: Behaviour = (response) => {
 
 describe('writes', () => {
   it('fail over to the next endpoint when a connection is refused', async () => {
-    const member = await working();
+    const member = await healthyMember();
     const etcd = client([await refusingUrl(), member.url]);
 
     const { endpoint } = await etcd.keys.set('/a', '1');
@@ -51,21 +51,24 @@ describe('writes', () => {
     ['a member that is shutting down', 503, apiError(300, 'etcdserver: server stopped')],
     ['a proxy without members', 503, { message: 'proxy: zero endpoints currently available' }],
     ["etcd 3's proxy", 503, { message: 'httpproxy: zero endpoints currently available' }],
-  ])('fail over when %s reports that it did not accept the request', async (_who, status, body) => {
-    const refusing = await fakeMember((response) => sendJson(response, status, body));
-    const member = await working();
-    const etcd = client([refusing.url, member.url]);
+  ])(
+    'fail over when %s reports that it did not accept the request',
+    async (_label, status, body) => {
+      const rejecting = await fakeMember((response) => sendJson(response, status, body));
+      const member = await healthyMember();
+      const etcd = client([rejecting.url, member.url]);
 
-    const { endpoint } = await etcd.keys.set('/a', '1');
+      const { endpoint } = await etcd.keys.set('/a', '1');
 
-    expect(endpoint).toBe(member.url);
-    expect([refusing.seen.length, member.seen.length]).toEqual([1, 1]);
-  });
+      expect(endpoint).toBe(member.url);
+      expect([rejecting.seen.length, member.seen.length]).toEqual([1, 1]);
+    },
+  );
 
-  it.each<[string, Behaviour]>([
+  it.each<[string, Behavior]>([
     ['a connection reset', (response) => response.socket?.resetAndDestroy()],
     ['a closed connection', (response) => response.socket?.destroy()],
-    ['a truncated response', breakOff],
+    ['a truncated response', truncateResponse],
     ['a response with incomplete JSON', (response) => response.end('{"action":"set","no')],
     ['a 502 from an intermediary', (response) => response.writeHead(502).end('<html>Bad Gateway')],
     [
@@ -77,12 +80,12 @@ describe('writes', () => {
       (response) => sendJson(response, 500, apiError(300, 'etcdserver: request timed out')),
     ],
     ['a missing response', () => undefined],
-  ])('have an unknown outcome and are not retried after %s', async (_how, behaviour) => {
-    const broken = await fakeMember(behaviour);
-    const other = await working();
+  ])('have an unknown outcome and are not retried after %s', async (_label, behavior) => {
+    const broken = await fakeMember(behavior);
+    const other = await healthyMember();
     const etcd = client([broken.url, other.url], { timeoutMs: 1_500 });
 
-    const failure = await failureOf(etcd.keys.set('/a', '1'));
+    const failure = await captureError(etcd.keys.set('/a', '1'));
 
     expect(failure).toBeInstanceOf(ClientError);
     expect(failure).toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
@@ -99,18 +102,20 @@ describe('writes', () => {
     const etcd = client([member.url]);
     await etcd.keys.set('/a', '1');
 
-    const failure = await failureOf(etcd.keys.set('/a', '2'));
+    const failure = await captureError(etcd.keys.set('/a', '2'));
 
     expect(failure).toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
-    expect(member.seen.map((one) => one.body)).toEqual(['value=1', 'value=2']);
+    expect(member.seen.map((request) => request.body)).toEqual(['value=1', 'value=2']);
   });
 
   it('report a rejection by the store as an API error, without failing over', async () => {
-    const member = await fakeMember((r) => sendJson(r, 412, apiError(101, '[1 != 2]')));
-    const other = await working();
+    const member = await fakeMember((response) =>
+      sendJson(response, 412, apiError(101, '[1 != 2]')),
+    );
+    const other = await healthyMember();
     const etcd = client([member.url, other.url]);
 
-    const failure = await failureOf(etcd.keys.set('/a', '1', { prevValue: '2' }));
+    const failure = await captureError(etcd.keys.set('/a', '1', { prevValue: '2' }));
 
     expect(failure).toBeInstanceOf(EtcdApiError);
     expect(failure).toMatchObject({
@@ -127,9 +132,9 @@ describe('writes', () => {
 
   it('are retried until an election ends and a member accepts them', async () => {
     let calls = 0;
-    const member = await fakeMember((response, seen) => {
+    const member = await fakeMember((response, request) => {
       calls += 1;
-      if (calls < 3) leaderless(response, seen);
+      if (calls < 3) respondNoLeader(response, request);
       else sendJson(response, 200, written);
     });
     const etcd = client([await refusingUrl(), member.url]);
@@ -141,12 +146,12 @@ describe('writes', () => {
 
   it('are not retried when too little time remains to get a definite outcome', async () => {
     // A member without a leader waits a while for one before it rejects the write.
-    const member = await fakeMember((response, seen) => {
-      systemClock.setTimer(500, () => leaderless(response, seen));
+    const member = await fakeMember((response, request) => {
+      systemClock.setTimer(500, () => respondNoLeader(response, request));
     });
     const etcd = client([member.url], { timeoutMs: 800 });
 
-    const failure = await failureOf(etcd.keys.set('/a', '1'));
+    const failure = await captureError(etcd.keys.set('/a', '1'));
 
     expect(failure).toMatchObject({ code: 'E_NO_ENDPOINT' });
     expect(String(failure)).toContain('etcdserver: no leader');
@@ -155,10 +160,10 @@ describe('writes', () => {
 
   it('list every endpoint and its error when none accepts before the timeout', async () => {
     const first = await refusingUrl();
-    const second = await fakeMember(leaderless);
+    const second = await fakeMember(respondNoLeader);
     const etcd = client([first, second.url], { timeoutMs: 300 });
 
-    const failure = await failureOf(etcd.keys.set('/a', '1'));
+    const failure = await captureError(etcd.keys.set('/a', '1'));
 
     expect(failure).toMatchObject({ code: 'E_NO_ENDPOINT' });
     expect(String(failure)).toContain(`${first} (connect ECONNREFUSED`);
@@ -171,10 +176,10 @@ describe('writes', () => {
     const controller = new AbortController();
     const reason = new Error('the user left');
     const hanging = await fakeMember(() => controller.abort(reason));
-    const other = await working();
+    const other = await healthyMember();
     const etcd = client([hanging.url, other.url]);
 
-    const failure = await failureOf(etcd.keys.set('/a', '1', { signal: controller.signal }));
+    const failure = await captureError(etcd.keys.set('/a', '1', { signal: controller.signal }));
 
     expect(failure).toBe(reason);
     expect([etcd.endpoints[0], other.seen.length]).toEqual([hanging.url, 0]);
@@ -182,14 +187,14 @@ describe('writes', () => {
 });
 
 describe('reads', () => {
-  it.each<[string, Behaviour]>([
+  it.each<[string, Behavior]>([
     ['a connection reset', (response) => response.socket?.resetAndDestroy()],
-    ['a truncated response', breakOff],
+    ['a truncated response', truncateResponse],
     ['a server error', (response) => response.writeHead(502).end('Bad Gateway')],
     ["an endpoint's share of the timeout has passed", () => undefined],
-  ])('fail over to the next endpoint after %s', async (_how, behaviour) => {
-    const broken = await fakeMember(behaviour);
-    const member = await working();
+  ])('fail over to the next endpoint after %s', async (_label, behavior) => {
+    const broken = await fakeMember(behavior);
+    const member = await healthyMember();
     const etcd = client([broken.url, member.url], { timeoutMs: 3_000 });
 
     const { endpoint, node } = await etcd.keys.get('/a');
@@ -202,8 +207,8 @@ describe('reads', () => {
     const slow = await fakeMember((response) => {
       systemClock.setTimer(1_000, () => sendJson(response, 200, written));
     });
-    const dead = await Promise.all(Array.from({ length: 8 }, () => refusingUrl()));
-    const etcd = client([slow.url, ...dead], { timeoutMs: 6_000 });
+    const deadUrls = await Promise.all(Array.from({ length: 8 }, () => refusingUrl()));
+    const etcd = client([slow.url, ...deadUrls], { timeoutMs: 6_000 });
 
     const { node } = await etcd.keys.get('/a', { quorum: true });
 
@@ -214,16 +219,16 @@ describe('reads', () => {
     const member = await fakeMember((response) => response.writeHead(502).end('Bad Gateway'));
     const etcd = client([member.url, await refusingUrl()], { rounds: 1 });
 
-    await failureOf(etcd.keys.get('/a'));
+    await captureError(etcd.keys.get('/a'));
 
     expect(member.seen).toHaveLength(1);
   });
 
   it('report the last server error when no endpoint succeeds', async () => {
-    const member = await fakeMember(leaderless);
+    const member = await fakeMember(respondNoLeader);
     const etcd = client([await refusingUrl(), member.url], { timeoutMs: 300 });
 
-    const failure = await failureOf(etcd.keys.get('/a', { quorum: true }));
+    const failure = await captureError(etcd.keys.get('/a', { quorum: true }));
 
     expect(failure).toMatchObject({ code: 'E_ETCD_API', errorCode: 300 });
   });
@@ -247,7 +252,7 @@ describe('reads', () => {
     const member = await fakeMember((response) => response.end('<html>hello'));
     const etcd = client([member.url]);
 
-    const failure = await failureOf(etcd.keys.get('/a'));
+    const failure = await captureError(etcd.keys.get('/a'));
 
     expect(failure).toMatchObject({ code: 'E_BAD_ANSWER' });
     expect(String(failure)).toContain('<html>hello');
@@ -257,7 +262,7 @@ describe('reads', () => {
 describe('endpoint selection', () => {
   it('prefers the last endpoint that responded, so a frozen member costs only one timeout', async () => {
     const frozen = await fakeTcp(() => undefined);
-    const member = await working();
+    const member = await healthyMember();
     const etcd = client([frozen.url, member.url], { timeoutMs: 2_000 });
     await etcd.keys.get('/a');
 
@@ -272,7 +277,7 @@ describe('endpoint selection', () => {
     async (url) => {
       const etcd = client([url]);
 
-      const failure = await failureOf(etcd.keys.set('/a', '1'));
+      const failure = await captureError(etcd.keys.set('/a', '1'));
 
       expect(failure).toMatchObject({ code: 'E_NO_ENDPOINT' });
       expect(String(failure)).toContain(`cannot send a request to ${url}`);
@@ -280,15 +285,17 @@ describe('endpoint selection', () => {
   );
 
   it('reports that no endpoint was given', async () => {
-    const failure = await failureOf(client([]).keys.get('/a'));
+    const failure = await captureError(client([]).keys.get('/a'));
 
     expect(String(failure)).toContain('none given');
   });
 
   it('syncs to the advertised URLs, and keeps the configured ones if none are advertised', async () => {
     let urls: string[] = [];
-    const member = await fakeMember((r) =>
-      sendJson(r, 200, { members: [{ id: 'a', name: 'n1', peerURLs: [], clientURLs: urls }] }),
+    const member = await fakeMember((response) =>
+      sendJson(response, 200, {
+        members: [{ id: 'a', name: 'n1', peerURLs: [], clientURLs: urls }],
+      }),
     );
     const etcd = client([member.url]);
 

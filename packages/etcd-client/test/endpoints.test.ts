@@ -46,14 +46,14 @@ it('contains each configured endpoint exactly once after any sequence of operati
   fc.assert(
     fc.property(fc.array(step), (steps) => {
       const endpoints = new Endpoints(['a', 'b', 'c']);
-      let wanted = ['a', 'b', 'c'];
+      let expected = ['a', 'b', 'c'];
 
-      for (const one of steps) {
-        if (one.kind === 'replace') endpoints.replace((wanted = one.urls));
-        else endpoints[one.kind](one.url);
+      for (const operation of steps) {
+        if (operation.kind === 'replace') endpoints.replace((expected = operation.urls));
+        else endpoints[operation.kind](operation.url);
       }
 
-      expect([...endpoints.list()].sort()).toEqual([...new Set(wanted)].sort());
+      expect([...endpoints.list()].sort()).toEqual([...new Set(expected)].sort());
     }),
   );
 });

@@ -6,9 +6,11 @@ import { client } from './support/clients.js';
 import { fakeMember, sendJson, written } from './support/fakes.js';
 import type { Seen } from './support/fakes.js';
 
-async function sent(act: (etcd: EtcdClient) => Promise<unknown>): Promise<Seen | undefined> {
+async function captureRequest(
+  call: (etcd: EtcdClient) => Promise<unknown>,
+): Promise<Seen | undefined> {
   const member = await fakeMember((response) => sendJson(response, 200, written));
-  await act(client([member.url]));
+  await call(client([member.url]));
   return member.seen[0];
 }
 
@@ -59,8 +61,8 @@ describe('key requests', () => {
       (etcd) => etcd.keys.delete('/a', { dir: true, recursive: true, prevIndex: 3 }),
       { method: 'DELETE', path: '/v2/keys/a?dir=true&prevIndex=3&recursive=true', body: '' },
     ],
-  ])('encodes %s as etcd expects', async (_what, act, request) => {
-    expect(await sent(act)).toEqual(request);
+  ])('encodes %s as etcd expects', async (_label, call, request) => {
+    expect(await captureRequest(call)).toEqual(request);
   });
 
   it('percent-encodes each key segment, so that no character is read as URL syntax', () => {
@@ -78,10 +80,10 @@ describe('key responses', () => {
       response.end(JSON.stringify({ action: 'set', node, prevNode }));
     });
 
-    const answer = await client([member.url]).keys.set('/a', '');
+    const result = await client([member.url]).keys.set('/a', '');
 
     const common = { nodes: [], dir: false, expiration: undefined, ttl: undefined };
-    expect(answer).toEqual({
+    expect(result).toEqual({
       action: 'set',
       created: true,
       etcdIndex: 12,

@@ -7,7 +7,7 @@ import { client } from './support/clients.js';
 import { fakeMember, fakeTcp, sendJson } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
-const asIs = (host: string): string => host;
+const identityDialMap = (host: string): string => host;
 const n1 = { id: 'ade526', name: 'n1', peerURLs: ['http://p1'], clientURLs: ['http://c1'] };
 
 describe('MembersApi', () => {
@@ -41,7 +41,9 @@ describe('MembersApi', () => {
   });
 
   it("reports a rejection with the server's reason", async () => {
-    const member = await fakeMember((r) => sendJson(r, 409, { message: 'peerURL exists' }));
+    const member = await fakeMember((response) =>
+      sendJson(response, 409, { message: 'peerURL exists' }),
+    );
 
     const added = client([member.url]).members.add(['http://p1']);
 
@@ -52,7 +54,9 @@ describe('MembersApi', () => {
   });
 
   it('reports an unknown outcome when a change times out on the server', async () => {
-    const member = await fakeMember((r) => sendJson(r, 500, { message: 'request timed out' }));
+    const member = await fakeMember((response) =>
+      sendJson(response, 500, { message: 'request timed out' }),
+    );
 
     const removed = client([member.url]).members.remove('a');
 
@@ -61,10 +65,12 @@ describe('MembersApi', () => {
 
   it('gets the leader from any endpoint that knows it, skipping a frozen one', async () => {
     const frozen = await fakeTcp(() => undefined);
-    const electing = await fakeMember((r) => sendJson(r, 503, { message: 'During election' }));
-    const knowing = await fakeMember((response) => sendJson(response, 200, n1));
+    const electing = await fakeMember((response) =>
+      sendJson(response, 503, { message: 'During election' }),
+    );
+    const informed = await fakeMember((response) => sendJson(response, 200, n1));
 
-    const leader = await client([frozen.url, electing.url, knowing.url], {
+    const leader = await client([frozen.url, electing.url, informed.url], {
       timeoutMs: 2_000,
     }).members.leader();
 
@@ -78,7 +84,7 @@ describe('the member list on the peer port', () => {
     '[{"id":18446744073709551615,"peerURLs":["http://b","http://a"],"name":"n1","clientURLs":["http://c"]},' +
     '{"id": 9007199254740993,"peerURLs":["http://d"],"name":"\\"id\\":7"}]';
 
-  const peer = (text: string, id: string | undefined): Promise<FakeMember> =>
+  const fakePeer = (text: string, id: string | undefined): Promise<FakeMember> =>
     fakeMember((response) => {
       if (id !== undefined) response.setHeader('X-Etcd-Cluster-ID', id);
       response.end(text);
@@ -113,33 +119,36 @@ describe('the member list on the peer port', () => {
   it('queries the peers in order until one returns a cluster', async () => {
     const peers = [
       await refusingUrl(),
-      (await peer(body, undefined)).url,
-      (await peer(body, 'no hex')).url,
-      (await peer('[]', 'abc')).url,
-      (await peer('<html>', 'abc')).url,
-      (await peer('{"members":[]}', 'abc')).url,
+      (await fakePeer(body, undefined)).url,
+      (await fakePeer(body, 'no hex')).url,
+      (await fakePeer('[]', 'abc')).url,
+      (await fakePeer('<html>', 'abc')).url,
+      (await fakePeer('{"members":[]}', 'abc')).url,
       (await fakeMember((response) => response.socket?.destroy())).url,
       (await fakeTcp(() => undefined)).url,
-      (await peer(body, 'b5dcd11575fe1d3d')).url,
+      (await fakePeer(body, 'b5dcd11575fe1d3d')).url,
     ];
 
-    const cluster = await fetchCluster(peers, { timeoutMs: 500, dialMap: asIs });
+    const cluster = await fetchCluster(peers, { timeoutMs: 500, dialMap: identityDialMap });
 
     expect(cluster?.clusterId).toBe('b5dcd11575fe1d3d');
-    expect(cluster?.members.map((one) => one.id)).toEqual(['ffffffffffffffff', '20000000000001']);
+    expect(cluster?.members.map((member) => member.id)).toEqual([
+      'ffffffffffffffff',
+      '20000000000001',
+    ]);
   });
 
   it('returns undefined when no peer responds, and immediately when the signal aborts', async () => {
     const frozen = await fakeTcp(() => undefined);
     const controller = new AbortController();
-    const options = { timeoutMs: 60_000, dialMap: asIs, signal: controller.signal };
-    const asked = fetchCluster([frozen.url, frozen.url], options);
+    const options = { timeoutMs: 60_000, dialMap: identityDialMap, signal: controller.signal };
+    const pending = fetchCluster([frozen.url, frozen.url], options);
 
     controller.abort();
 
-    expect(await asked).toBeUndefined();
+    expect(await pending).toBeUndefined();
     expect(
-      await fetchCluster([await refusingUrl()], { timeoutMs: 500, dialMap: asIs }),
+      await fetchCluster([await refusingUrl()], { timeoutMs: 500, dialMap: identityDialMap }),
     ).toBeUndefined();
   });
 });

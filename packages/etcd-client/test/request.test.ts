@@ -8,10 +8,10 @@ import { Connections } from '../src/request.js';
 import type { ConnectionOptions } from '../src/request.js';
 import { fakeCertified, fakeMember, fakeTcp } from './support/fakes.js';
 
-function connections(options: ConnectionOptions = {}): Connections {
-  const one = new Connections(options);
-  onTestFinished(() => one.close());
-  return one;
+function createConnections(options: ConnectionOptions = {}): Connections {
+  const pool = new Connections(options);
+  onTestFinished(() => pool.close());
+  return pool;
 }
 
 /** A server that closes each connection 100 ms after a request, and responds with its connection count. */
@@ -35,17 +35,17 @@ const closingServer = `
  * Node does not expose a signal's listener count, so this wraps `addEventListener` and
  * `removeEventListener` to track it.
  */
-function counted(signal: AbortSignal): () => number {
+function trackListenerCount(signal: AbortSignal): () => number {
   let count = 0;
   const add = signal.addEventListener.bind(signal);
   const remove = signal.removeEventListener.bind(signal);
-  signal.addEventListener = (...words: Parameters<typeof add>): void => {
+  signal.addEventListener = (...args: Parameters<typeof add>): void => {
     count += 1;
-    add(...words);
+    add(...args);
   };
-  signal.removeEventListener = (...words: Parameters<typeof remove>): void => {
+  signal.removeEventListener = (...args: Parameters<typeof remove>): void => {
     count -= 1;
-    remove(...words);
+    remove(...args);
   };
   return () => count;
 }
@@ -53,15 +53,15 @@ function counted(signal: AbortSignal): () => number {
 describe('Connections.exchange', () => {
   it('removes its listener from a long-lived signal, however the request ends', async () => {
     const controller = new AbortController();
-    const listeners = counted(controller.signal);
-    const good = await fakeMember((response) => response.end('x'));
-    const bad = await fakeMember((response) => response.socket?.destroy());
-    const pool = connections();
+    const listeners = trackListenerCount(controller.signal);
+    const healthy = await fakeMember((response) => response.end('x'));
+    const broken = await fakeMember((response) => response.socket?.destroy());
+    const pool = createConnections();
     const request = { method: 'GET', path: '/', signal: controller.signal } as const;
 
     for (let i = 0; i < 20; i += 1) {
-      await pool.exchange(good.url, { ...request, timeoutMs: 60_000 });
-      await pool.exchange(bad.url, { ...request, timeoutMs: 60_000 });
+      await pool.exchange(healthy.url, { ...request, timeoutMs: 60_000 });
+      await pool.exchange(broken.url, { ...request, timeoutMs: 60_000 });
       await pool.exchange('nonsense', request);
     }
 
@@ -76,7 +76,7 @@ describe('Connections.exchange', () => {
       await server.terminate();
     });
     const [port] = (await once(server, 'message')) as [number];
-    const pool = connections();
+    const pool = createConnections();
     const write = { method: 'PUT', path: '/', body: 'x' } as const;
     await pool.exchange(`http://127.0.0.1:${port}`, write);
     Atomics.wait(closed, 0, 0);
@@ -88,7 +88,7 @@ describe('Connections.exchange', () => {
 
   it('reuses its connection', async () => {
     const member = await fakeMember((response) => response.end('x'));
-    const pool = connections();
+    const pool = createConnections();
 
     for (let i = 0; i < 5; i += 1) await pool.exchange(member.url, { method: 'GET', path: '/' });
 
@@ -97,7 +97,7 @@ describe('Connections.exchange', () => {
 
   it('does not time out just because this process was too busy to poll its sockets', async () => {
     const member = await fakeMember((response) => response.end('x'));
-    const pool = connections({ dialTimeoutMs: 50 });
+    const pool = createConnections({ dialTimeoutMs: 50 });
 
     const result = pool.exchange(member.url, { method: 'GET', path: '/' });
     const busyUntil = performance.now() + 100;
@@ -112,7 +112,7 @@ describe('Connections.exchange', () => {
       response.write('beginning');
     });
 
-    const result = await connections().exchange(member.url, {
+    const result = await createConnections().exchange(member.url, {
       method: 'GET',
       path: '/',
       // The remainder of a longer timeout is rarely an integer.
@@ -129,7 +129,11 @@ describe('Connections.exchange', () => {
     const member = await fakeMember((response) => response.end('x'));
     const signal = AbortSignal.abort(new Error('never mind'));
 
-    const result = await connections().exchange(member.url, { method: 'PUT', path: '/', signal });
+    const result = await createConnections().exchange(member.url, {
+      method: 'PUT',
+      path: '/',
+      signal,
+    });
 
     expect(result).toMatchObject({ ok: false, failure: { kind: 'aborted' } });
     expect(member.connections()).toBe(0);
@@ -144,8 +148,8 @@ describe('Connections.exchange', () => {
       }).then(async (member) => {
         const controller = new AbortController();
         const request = { method: 'GET', path: '/', signal: controller.signal } as const;
-        const result = connections().exchange(member.url, request);
-        while (member.seen.length === 0) await new Promise((next) => setImmediate(next));
+        const result = createConnections().exchange(member.url, request);
+        while (member.seen.length === 0) await new Promise((resolve) => setImmediate(resolve));
         controller.abort(new Error('enough'));
         await result;
       });
@@ -170,7 +174,10 @@ describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
   it('succeeds when the certificate is trusted', async () => {
     const { url, ca } = await tlsServer();
 
-    const result = await connections({ ca: [ca] }).exchange(url, { method: 'GET', path: '/' });
+    const result = await createConnections({ ca: [ca] }).exchange(url, {
+      method: 'GET',
+      path: '/',
+    });
 
     expect(result).toMatchObject({ ok: true, answer: { status: 200, body: 'hello' } });
   });
@@ -178,7 +185,11 @@ describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
   it('reports not-sent for an untrusted certificate, so that a write can fail over', async () => {
     const { url, requests } = await tlsServer();
 
-    const result = await connections().exchange(url, { method: 'PUT', path: '/', body: 'value=1' });
+    const result = await createConnections().exchange(url, {
+      method: 'PUT',
+      path: '/',
+      body: 'value=1',
+    });
 
     expect(result).toMatchObject({ ok: false, failure: { kind: 'not-sent' } });
     expect(requests()).toBe(0);
@@ -186,7 +197,7 @@ describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
 
   it('times out and reports not-sent when the server never completes the handshake', async () => {
     const { url } = await fakeTcp(() => undefined);
-    const pool = connections({ dialTimeoutMs: 300 });
+    const pool = createConnections({ dialTimeoutMs: 300 });
 
     const result = await pool.exchange(url.replace('http:', 'https:'), {
       method: 'PUT',
@@ -202,7 +213,7 @@ describe.runIf(opensslFound)('Connections.exchange over TLS', () => {
 
   it("verifies the certificate against the endpoint's name, not the dialed address", async () => {
     const { url, ca } = await tlsServer();
-    const pool = connections({ ca: [ca], dialMap: () => '127.0.0.1' });
+    const pool = createConnections({ ca: [ca], dialMap: () => '127.0.0.1' });
 
     const result = await pool.exchange(url.replace('127.0.0.1', 'n1.test'), {
       method: 'GET',

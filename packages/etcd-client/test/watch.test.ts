@@ -7,7 +7,7 @@ import { client } from './support/clients.js';
 import { fakeMember, sendJson } from './support/fakes.js';
 import type { FakeMember } from './support/fakes.js';
 
-const eventAt = (index: number): unknown => ({
+const setEvent = (index: number): unknown => ({
   action: 'set',
   node: { key: '/a', value: `v${index}`, createdIndex: index, modifiedIndex: index },
 });
@@ -27,7 +27,7 @@ class FakeStore {
     return fakeMember((response, { path }) => {
       if (this.mood(response)) return;
       const query = new URL(path, 'http://x').searchParams;
-      if (query.get('wait') !== 'true') sendJson(response, 200, eventAt(1), this.index);
+      if (query.get('wait') !== 'true') sendJson(response, 200, setEvent(1), this.index);
       else this.#wait(Number(query.get('waitIndex')), response);
     });
   }
@@ -37,7 +37,7 @@ class FakeStore {
     this.index += 1;
     this.#events.add(this.index);
     for (const { from, response } of [...this.#waiting]) {
-      if (from <= this.index) response.end(JSON.stringify(eventAt(this.index)));
+      if (from <= this.index) response.end(JSON.stringify(setEvent(this.index)));
     }
   }
 
@@ -65,9 +65,9 @@ class FakeStore {
     }
     response.writeHead(200, { 'X-Etcd-Index': this.index });
     response.flushHeaders();
-    const past = [...this.#events].find((index) => index >= from);
-    if (past !== undefined) {
-      response.end(JSON.stringify(eventAt(past)));
+    const pastIndex = [...this.#events].find((index) => index >= from);
+    if (pastIndex !== undefined) {
+      response.end(JSON.stringify(setEvent(pastIndex)));
       return;
     }
     const entry = { from, response };
@@ -76,10 +76,10 @@ class FakeStore {
   }
 }
 
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await settle();
+async function waitUntil(condition: () => boolean): Promise<void> {
+  while (!condition()) await nextIteration();
 }
 
 describe('EtcdClient.watch', () => {
@@ -90,11 +90,11 @@ describe('EtcdClient.watch', () => {
     const events = client([member.url]).watch('/a');
 
     const next = events.next();
-    await until(() => store.waiting === 1);
+    await waitUntil(() => store.waiting === 1);
     store.change();
 
     expect((await next).value).toMatchObject({ node: { value: 'v102' } });
-    expect(member.seen.map((one) => one.path)).toEqual([
+    expect(member.seen.map((request) => request.path)).toEqual([
       '/v2/keys/a?quorum=true',
       '/v2/keys/a?wait=true&waitIndex=102',
     ]);
@@ -106,16 +106,14 @@ describe('EtcdClient.watch', () => {
     for (let i = 0; i < 3; i += 1) store.change();
     const events = client([(await store.member()).url]).watch('/a', { waitIndex: 102 });
 
-    const seen = [await events.next(), await events.next()];
+    const received = [await events.next(), await events.next()];
     const live = events.next();
-    await until(() => store.waiting === 1);
+    await waitUntil(() => store.waiting === 1);
     store.change();
 
-    expect([...seen, await live].map((one) => (one.value as KeyResponse).node.value)).toEqual([
-      'v102',
-      'v103',
-      'v104',
-    ]);
+    expect(
+      [...received, await live].map((result) => (result.value as KeyResponse).node.value),
+    ).toEqual(['v102', 'v103', 'v104']);
     await events.return();
   });
 
@@ -125,10 +123,10 @@ describe('EtcdClient.watch', () => {
     const prng = seededPrng(seed);
     const store = new FakeStore();
     store.mood = (response) => {
-      const chance = prng.below(10);
-      if (chance === 0) response.socket?.resetAndDestroy();
-      else if (chance === 1) response.writeHead(503).end('{"message":"proxy: zero endpoints"}');
-      else if (chance === 2) {
+      const roll = prng.below(10);
+      if (roll === 0) response.socket?.resetAndDestroy();
+      else if (roll === 1) response.writeHead(503).end('{"message":"proxy: zero endpoints"}');
+      else if (roll === 2) {
         response.writeHead(200, { 'Content-Length': 500, 'X-Etcd-Index': store.index });
         response.write('{"action":"set","node":{"key":"/a"');
         setImmediate(() => response.socket?.destroy());
@@ -137,11 +135,11 @@ describe('EtcdClient.watch', () => {
     };
     const members = [await store.member(), await store.member(), await store.member()];
     const etcd = client(members.map((member) => member.url));
-    const seen: number[] = [];
+    const received: number[] = [];
     const done = (async () => {
       for await (const event of etcd.watch('/a', { waitIndex: 101 })) {
-        seen.push(event.node.modifiedIndex);
-        if (seen.length === 150) return;
+        received.push(event.node.modifiedIndex);
+        if (received.length === 150) return;
       }
     })();
 
@@ -149,11 +147,11 @@ describe('EtcdClient.watch', () => {
       store.change();
       if (prng.below(4) === 0) store.endPolls();
       if (prng.below(6) === 0) members[prng.below(3)]?.dropConnections();
-      if (prng.below(3) === 0) await settle();
+      if (prng.below(3) === 0) await nextIteration();
     }
     await done;
 
-    expect(seen).toEqual(Array.from({ length: 150 }, (_, i) => 101 + i));
+    expect(received).toEqual(Array.from({ length: 150 }, (_, i) => 101 + i));
   });
 
   it('keeps a watch on a quiet key within the history while other keys are written', async () => {
@@ -163,12 +161,12 @@ describe('EtcdClient.watch', () => {
     const next = events.next();
 
     for (let round = 0; round < 3; round += 1) {
-      await until(() => store.waiting === 1);
+      await waitUntil(() => store.waiting === 1);
       store.othersWrite(900);
       store.endPolls();
-      await until(() => store.waiting === 0);
+      await waitUntil(() => store.waiting === 0);
     }
-    await until(() => store.waiting === 1);
+    await waitUntil(() => store.waiting === 1);
     store.change();
 
     expect((await next).value).toMatchObject({ node: { modifiedIndex: 2_801 } });
@@ -177,10 +175,10 @@ describe('EtcdClient.watch', () => {
 
   it('does not advance on an empty response whose end is not delimited', async () => {
     const store = new FakeStore();
-    let cut = 0;
+    let truncatedCount = 0;
     store.mood = (response) => {
-      if (!response.req.url?.includes('wait=true') || cut > 0) return false;
-      cut += 1;
+      if (!response.req.url?.includes('wait=true') || truncatedCount > 0) return false;
+      truncatedCount += 1;
       store.change();
       response.useChunkedEncodingByDefault = false;
       response.shouldKeepAlive = false;
@@ -194,7 +192,7 @@ describe('EtcdClient.watch', () => {
 
     const { value } = await events.next();
 
-    expect([cut, value]).toMatchObject([1, { node: { value: 'v101' } }]);
+    expect([truncatedCount, value]).toMatchObject([1, { node: { value: 'v101' } }]);
     await events.return();
   });
 
@@ -215,12 +213,12 @@ describe('EtcdClient.watch', () => {
     const etcd = client(members.map((member) => member.url));
     const controller = new AbortController();
     const next = etcd.watch('/a', { signal: controller.signal }).next();
-    await until(() => store.waiting === 1);
+    await waitUntil(() => store.waiting === 1);
 
     controller.abort();
 
     expect(await next).toEqual({ value: undefined, done: true });
-    await until(() => store.waiting === 0);
+    await waitUntil(() => store.waiting === 0);
     expect(etcd.endpoints).toEqual(members.map((member) => member.url));
   });
 

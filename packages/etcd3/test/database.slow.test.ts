@@ -8,19 +8,19 @@ import type { DatabaseContent, StoredRevision } from '../src/index.js';
 import { DatabaseFile, DatabaseReader, historyHashOf, rpcs, summaryOf } from '../src/index.js';
 import { RealEtcd, etcdctl, noEtcd } from './support/etcd.js';
 
-let folder: string;
-beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), 'etcd3-database-'))));
-afterAll(() => rmSync(folder, { recursive: true }));
+let dir: string;
+beforeAll(() => void (dir = mkdtempSync(join(tmpdir(), 'etcd3-database-'))));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 const progress = { compactRevision: 0, appliedIndex: 70, appliedTerm: 3 };
 
-function revision(modRevision: number, value: string): StoredRevision {
+function storedRevision(modRevision: number, value: string): StoredRevision {
   const kv = { key: 'k', createRevision: 2, modRevision, version: 1, value, lease: 0n };
   return { sub: 0, deleted: false, kv };
 }
 
-function write(content: Partial<DatabaseContent>): string {
-  const path = join(folder, 'written.db');
+function writeDatabase(content: Partial<DatabaseContent>): string {
+  const path = join(dir, 'written.db');
   const file = new DatabaseFile({ revisions: () => [], leases: [], progress, ...content });
   const bytes = Buffer.concat([...file.chunks()]);
   expect(bytes).toHaveLength(file.size);
@@ -28,7 +28,9 @@ function write(content: Partial<DatabaseContent>): string {
   return path;
 }
 
-function read(path: string): Omit<DatabaseContent, 'revisions'> & { revisions: StoredRevision[] } {
+function readDatabase(
+  path: string,
+): Omit<DatabaseContent, 'revisions'> & { revisions: StoredRevision[] } {
   using reader = new DatabaseReader(path);
   return {
     revisions: [...reader.revisions()],
@@ -44,45 +46,53 @@ describe('a written database', () => {
     const change = fc.record({ value, deleted: fc.boolean(), lease: fc.bigInt(-9n, 9n) });
     const lease = fc.record({ id: fc.bigInt(-99n, 99n), ttl: fc.nat(), remainingTtl: fc.nat() });
     const leases = fc.uniqueArray(lease, { selector: ({ id }) => id });
-    const numbers = fc.record({
+    const progressValues = fc.record({
       compactRevision: fc.nat(),
       appliedIndex: fc.maxSafeNat(),
       appliedTerm: fc.nat(),
     });
-    const drawn = fc.tuple(fc.array(change, { maxLength: 200 }), leases, numbers);
+    const inputs = fc.tuple(fc.array(change, { maxLength: 200 }), leases, progressValues);
     fc.assert(
-      fc.property(drawn, ([changes, drawnLeases, drawnProgress]) => {
-        const revisions = changes.map(({ value: [text, times], deleted, lease: id }, index) => {
-          const [main, sub] = [Math.floor(index / 2), index % 2];
-          if (!deleted) {
-            const { kv } = revision(main, text.repeat(times));
-            return { sub, deleted, kv: { ...kv, lease: id } };
-          }
-          const zeros = { createRevision: 0, version: 0, value: '', lease: 0n };
-          return { sub, deleted, kv: { key: `k${index}`, modRevision: main, ...zeros } };
-        });
-        const back = read(
-          write({ revisions: () => revisions, leases: drawnLeases, progress: drawnProgress }),
+      fc.property(inputs, ([changes, sampleLeases, sampleProgress]) => {
+        const revisions = changes.map(
+          ({ value: [text, repeatCount], deleted, lease: id }, index) => {
+            const [main, sub] = [Math.floor(index / 2), index % 2];
+            if (!deleted) {
+              const { kv } = storedRevision(main, text.repeat(repeatCount));
+              return { sub, deleted, kv: { ...kv, lease: id } };
+            }
+            const zeros = { createRevision: 0, version: 0, value: '', lease: 0n };
+            return { sub, deleted, kv: { key: `k${index}`, modRevision: main, ...zeros } };
+          },
         );
-        expect(back.revisions).toEqual(revisions);
-        expect(new Set(back.leases)).toEqual(new Set(drawnLeases));
-        expect(back.progress).toEqual(drawnProgress);
+        const readBack = readDatabase(
+          writeDatabase({
+            revisions: () => revisions,
+            leases: sampleLeases,
+            progress: sampleProgress,
+          }),
+        );
+        expect(readBack.revisions).toEqual(revisions);
+        expect(new Set(readBack.leases)).toEqual(new Set(sampleLeases));
+        expect(readBack.progress).toEqual(sampleProgress);
       }),
       { numRuns: 30 },
     );
   });
 
   it('is read correctly with several levels of branch pages', () => {
-    const revisions = Array.from({ length: 500 }, (_, index) => revision(index, 'x'.repeat(3_000)));
-    using reader = new DatabaseReader(write({ revisions: () => revisions }));
+    const revisions = Array.from({ length: 500 }, (_, index) =>
+      storedRevision(index, 'x'.repeat(3_000)),
+    );
+    using reader = new DatabaseReader(writeDatabase({ revisions: () => revisions }));
     let count = 0;
     for (const { kv } of reader.revisions()) expect(kv.modRevision).toBe(count++);
     expect(count).toBe(500);
   });
 
   it('has a history hash for each existing revision', () => {
-    const revisions = [2, 3, 4].map((number) => revision(number, 'x'));
-    using reader = new DatabaseReader(write({ revisions: () => revisions }));
+    const revisions = [2, 3, 4].map((number) => storedRevision(number, 'x'));
+    using reader = new DatabaseReader(writeDatabase({ revisions: () => revisions }));
 
     expect(historyHashOf(reader)).toMatchObject({ revision: 4, compactRevision: -1 });
     expect(historyHashOf(reader, 4)).toEqual(historyHashOf(reader));
@@ -93,7 +103,7 @@ describe('a written database', () => {
   });
 
   it('can be measured incrementally', () => {
-    const revisions = [1, 2, 3].map((number) => revision(number, 'x'.repeat(5_000)));
+    const revisions = [1, 2, 3].map((number) => storedRevision(number, 'x'.repeat(5_000)));
     const content = { revisions: () => revisions, leases: [], progress };
     const file = new DatabaseFile(content);
     expect(file.measure(3)).toBe(false);
@@ -103,8 +113,8 @@ describe('a written database', () => {
 
   it('fails if the data changes while it is written', () => {
     let calls = 0;
-    const revisions = (): StoredRevision[] => [revision(2, 'x'.repeat(9_000 * calls++))];
-    expect(() => write({ revisions })).toThrow('The data changed while it was written.');
+    const revisions = (): StoredRevision[] => [storedRevision(2, 'x'.repeat(9_000 * calls++))];
+    expect(() => writeDatabase({ revisions })).toThrow('The data changed while it was written.');
   });
 });
 
@@ -112,8 +122,8 @@ it('reports the bumped revision of a database that was restored with --bump-revi
   // etcd records the new revision with an empty value.
   const kv = { key: '', createRevision: 0, modRevision: 1003, version: 0, value: '', lease: 0n };
   const marker = { sub: 0, deleted: false, kv };
-  const path = write({
-    revisions: () => [revision(3, 'x'), marker],
+  const path = writeDatabase({
+    revisions: () => [storedRevision(3, 'x'), marker],
     progress: { ...progress, compactRevision: 1003 },
   });
   using reader = new DatabaseReader(path);
@@ -124,42 +134,49 @@ it('reports the bumped revision of a database that was restored with --bump-revi
 });
 
 describe('a damaged database', () => {
-  const damage = (change: (bytes: Buffer) => Buffer): (() => unknown) => {
-    const path = write({ revisions: () => [revision(2, 'x'), revision(3, 'y')] });
-    writeFileSync(path, change(readFileSync(path)));
-    return () => read(path);
+  const readDamaged = (corrupt: (bytes: Buffer) => Buffer): (() => unknown) => {
+    const path = writeDatabase({
+      revisions: () => [storedRevision(2, 'x'), storedRevision(3, 'y')],
+    });
+    writeFileSync(path, corrupt(readFileSync(path)));
+    return () => readDatabase(path);
   };
   /** Removes the SHA-256 checksum, which a data directory's database does not have. */
-  const bare = (bytes: Buffer): Buffer => bytes.subarray(0, -32);
+  const withoutChecksum = (bytes: Buffer): Buffer => bytes.subarray(0, -32);
 
   it.each<[string, (bytes: Buffer) => Buffer]>([
     ['its SHA-256 checksum does not match', (bytes) => bytes.fill('z', 9_000, 9_001)],
     ['it is truncated', (bytes) => bytes.subarray(0, 20)],
-    ['it is truncated', (bytes) => bare(bytes).subarray(0, -4096)],
+    ['it is truncated', (bytes) => withoutChecksum(bytes).subarray(0, -4096)],
     ['it has no valid header', () => Buffer.alloc(8192)],
     // The header is checked before the whole file is hashed.
     ['it has no valid header', () => Buffer.alloc(8192 + 32)],
-    ['a page has the unexpected type 0', (bytes) => bare(bytes).fill(0, bytes.length - 4128)],
-  ])('is rejected because %s', (why, change) => {
-    expect(damage(change)).toThrow(why);
-    expect(damage(change)).toThrow(expect.objectContaining({ code: 'E_DATABASE_DAMAGED' }));
+    [
+      'a page has the unexpected type 0',
+      (bytes) => withoutChecksum(bytes).fill(0, bytes.length - 4128),
+    ],
+  ])('is rejected because %s', (reason, corrupt) => {
+    expect(readDamaged(corrupt)).toThrow(reason);
+    expect(readDamaged(corrupt)).toThrow(expect.objectContaining({ code: 'E_DATABASE_DAMAGED' }));
   });
 
   it('is read through the older meta page if the newer one is invalid', () => {
-    expect(damage((bytes) => bare(bytes).fill(0, 4096, 8192))()).toMatchObject({ progress });
+    expect(readDamaged((bytes) => withoutChecksum(bytes).fill(0, 4096, 8192))()).toMatchObject({
+      progress,
+    });
   });
 
   it('is rejected if its pages form a cycle', () => {
-    const circle = (bytes: Buffer): Buffer => {
-      const root = bare(bytes).length - 4096;
+    const makeCycle = (bytes: Buffer): Buffer => {
+      const root = withoutChecksum(bytes).length - 4096;
       // A branch whose only child is itself.
       bytes.writeUInt16LE(1, root + 8);
       bytes.writeUInt16LE(1, root + 10);
       bytes.writeUInt32LE(0, root + 20);
       bytes.writeBigUInt64LE(BigInt(root / 4096), root + 24);
-      return bare(bytes);
+      return withoutChecksum(bytes);
     };
-    expect(damage(circle)).toThrow('its pages form a cycle');
+    expect(readDamaged(makeCycle)).toThrow('its pages form a cycle');
   });
 });
 
@@ -167,16 +184,16 @@ if (noEtcd !== undefined) tellNotTested(`databases are not checked against a rea
 
 describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
   it('restores a database that was read from its snapshot and written again', async () => {
-    const saved = join(folder, 'saved.db');
-    const restored = join(folder, 'restored');
-    const past = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z', revision: 5 });
-    const present = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z' });
-    const kvsOf = async (etcd: RealEtcd, request: Buffer): Promise<unknown> => {
+    const saved = join(dir, 'saved.db');
+    const restored = join(dir, 'restored');
+    const pastRange = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z', revision: 5 });
+    const currentRange = rpcs.range.request.encode({ key: 'a', rangeEnd: 'z' });
+    const fetchRange = async (etcd: RealEtcd, request: Buffer): Promise<unknown> => {
       const { messages, message } = await etcd.grpc(rpcs.range.path, request);
       const { kvs, header } = rpcs.range.response.decode(messages[0] ?? expect.fail(message));
       return { kvs, revision: header?.revision };
     };
-    const answers: unknown[] = [];
+    const rangeResults: unknown[] = [];
     let hash: unknown;
     {
       await using etcd = await RealEtcd.start();
@@ -189,8 +206,8 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
       await etcd.grpc(rpcs.deleteRange.path, rpcs.deleteRange.request.encode({ key: 'c' }));
       const perm = { permType: 2, key: 'a', rangeEnd: 'c' };
       await etcd.grpc(rpcs.roleAdd.path, rpcs.roleAdd.request.encode({ name: 'r' }));
-      const right = rpcs.roleGrantPermission.request.encode({ name: 'r', perm });
-      await etcd.grpc(rpcs.roleGrantPermission.path, right);
+      const grantPermission = rpcs.roleGrantPermission.request.encode({ name: 'r', perm });
+      await etcd.grpc(rpcs.roleGrantPermission.path, grantPermission);
       await etcd.grpc(
         rpcs.userAdd.path,
         rpcs.userAdd.request.encode({ name: 'ann', password: 'pw' }),
@@ -201,15 +218,15 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
         rpcs.compact.path,
         rpcs.compact.request.encode({ revision: 4, physical: true }),
       );
-      answers.push(await kvsOf(etcd, past), await kvsOf(etcd, present));
+      rangeResults.push(await fetchRange(etcd, pastRange), await fetchRange(etcd, currentRange));
       etcdctl('--endpoints', etcd.url, 'snapshot', 'save', saved);
       hash = JSON.parse(etcdctl('--endpoints', etcd.url, 'endpoint', 'hashkv', '-w', 'json'));
     }
-    using own = new DatabaseReader(saved);
-    const { hash: ownHash, compactRevision } = historyHashOf(own);
-    const told = { hash: ownHash, compact_revision: compactRevision };
-    expect(hash).toMatchObject([{ HashKV: told }]);
-    const content = read(saved);
+    using savedReader = new DatabaseReader(saved);
+    const { hash: computedHash, compactRevision } = historyHashOf(savedReader);
+    const expectedHash = { hash: computedHash, compact_revision: compactRevision };
+    expect(hash).toMatchObject([{ HashKV: expectedHash }]);
+    const content = readDatabase(saved);
     expect(content.leases).toMatchObject([{ id: -3n, ttl: 900 }]);
     expect(content.progress.compactRevision).toBe(4);
     expect(content.auth).toMatchObject({
@@ -218,22 +235,24 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
       roles: [{ name: 'r', permissions: [{ permType: 2, key: 'a', rangeEnd: 'c' }] }],
     });
 
-    const written = write({ ...content, revisions: () => content.revisions });
+    const written = writeDatabase({ ...content, revisions: () => content.revisions });
     const status = JSON.parse(etcdctl('snapshot', 'status', written, '-w', 'json')) as unknown;
     using reader = new DatabaseReader(written);
-    const { revision: newest, totalKeys: totalKey, ...more } = summaryOf(reader);
-    expect(newest).toBe(8);
-    expect(more.liveKeys).toBe(3);
+    const { revision: latestRevision, totalKeys: totalKey, ...summary } = summaryOf(reader);
+    expect(latestRevision).toBe(8);
+    expect(summary.liveKeys).toBe(3);
     expect(status).toEqual({
-      hash: more.hash,
-      revision: newest,
+      hash: summary.hash,
+      revision: latestRevision,
       totalKey,
-      totalSize: more.totalSize,
+      totalSize: summary.totalSize,
     });
     etcdctl('snapshot', 'restore', written, '--data-dir', restored);
 
     await using etcd = await RealEtcd.start(restored);
-    expect([await kvsOf(etcd, past), await kvsOf(etcd, present)]).toEqual(answers);
+    expect([await fetchRange(etcd, pastRange), await fetchRange(etcd, currentRange)]).toEqual(
+      rangeResults,
+    );
     const { messages } = await etcd.grpc(
       rpcs.userGet.path,
       rpcs.userGet.request.encode({ name: 'ann' }),

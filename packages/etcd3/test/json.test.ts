@@ -28,23 +28,23 @@ import { messageTypes } from './support/message-types.js';
 
 describe.each(messageTypes)('$name', (type) => {
   it('round-trips through JSON, as a whole and in chunks', () => {
-    const drawn = fc.tuple(
+    const inputs = fc.tuple(
       fc.array(messageOf(type), { maxLength: 3 }),
       fc.integer({ min: 1, max: 50 }),
     );
     fc.assert(
-      fc.property(drawn, ([messages, pieceLength]) => {
+      fc.property(inputs, ([messages, chunkLength]) => {
         const texts = messages.map((message) => writeJson(type, message));
         expect(texts.map((text) => readJson(type, text))).toEqual(messages);
 
         const body = Buffer.from(texts.join('\n'));
         const reader = readJsonMessages(type);
-        const read = [];
-        for (let at = 0; at < body.length; at += pieceLength) {
-          read.push(...reader.push(body.subarray(at, at + pieceLength)));
+        const decoded = [];
+        for (let offset = 0; offset < body.length; offset += chunkLength) {
+          decoded.push(...reader.push(body.subarray(offset, offset + chunkLength)));
         }
         reader.end();
-        expect(read).toEqual(messages);
+        expect(decoded).toEqual(messages);
       }),
     );
   });
@@ -239,8 +239,8 @@ describe('JSON decoding', () => {
       '\u0000',
     );
     fc.assert(
-      fc.property(fc.array(characters, { maxLength: 30 }), (drawn) => {
-        const text = drawn.join('');
+      fc.property(fc.array(characters, { maxLength: 30 }), (tokens) => {
+        const text = tokens.join('');
         try {
           readJson(putRequest, text);
         } catch (error) {
@@ -251,8 +251,8 @@ describe('JSON decoding', () => {
   });
 
   it.each(['[', '{"x":', '{"success":['])('rejects excessive nesting of %s', (opening) => {
-    const pit = `{"x":${opening.repeat(100_000)}`;
-    expect(() => readJson(putRequest, pit)).toThrow('exceeded max depth');
+    const deeplyNested = `{"x":${opening.repeat(100_000)}`;
+    expect(() => readJson(putRequest, deeplyNested)).toThrow('exceeded max depth');
   });
 });
 
@@ -275,11 +275,11 @@ describe('incremental JSON decoding', () => {
   });
 
   it('rejects invalid input at once, and a truncated body at its end', () => {
-    const refusal = "invalid character 'x' looking for beginning of value";
-    expect(() => readJsonMessages(keyValue).push(' x')).toThrow(refusal);
-    const behind = readJsonMessages(keyValue);
-    expect(behind.push('{} x')).toHaveLength(1);
-    expect(() => behind.push('{}')).toThrow(refusal);
+    const errorMessage = "invalid character 'x' looking for beginning of value";
+    expect(() => readJsonMessages(keyValue).push(' x')).toThrow(errorMessage);
+    const trailingGarbageReader = readJsonMessages(keyValue);
+    expect(trailingGarbageReader.push('{} x')).toHaveLength(1);
+    expect(() => trailingGarbageReader.push('{}')).toThrow(errorMessage);
     const reader = readJsonMessages(keyValue);
     reader.push('{"key":');
     expect(() => reader.end()).toThrow('unexpected EOF');

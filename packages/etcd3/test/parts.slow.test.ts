@@ -9,16 +9,16 @@ import { messageOf } from './support/arbitrary.js';
 import { messageTypes } from './support/message-types.js';
 
 /** Runs the measuring generator to completion. */
-function measured(measuring: Generator<undefined, LongMessage, undefined>): LongMessage {
+function finishMeasuring(measuring: Generator<undefined, LongMessage, undefined>): LongMessage {
   for (;;) {
     const step = measuring.next();
     if (step.done === true) return step.value;
   }
 }
 
-function partsOf({ length, next }: LongMessage): Uint8Array[] {
+function readParts({ length, next }: LongMessage): Uint8Array[] {
   const parts: Uint8Array[] = [];
-  for (let left = length; left > 0; left -= parts.at(-1)!.length) {
+  for (let remaining = length; remaining > 0; remaining -= parts.at(-1)!.length) {
     parts.push(Buffer.from(next()));
     expect(parts.at(-1)).not.toHaveLength(0);
   }
@@ -31,9 +31,9 @@ const kvs = Array.from({ length: 30_000 }, (_, index) => {
 
 describe.each(messageTypes)('$name', (type) => {
   it('encodes to the same JSON with any part size', () => {
-    const drawn = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
+    const inputs = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
-      fc.property(drawn, ([message, length]) => {
+      fc.property(inputs, ([message, length]) => {
         const parts = [...jsonInParts(type, message, length)];
         expect(parts.join('')).toBe(writeJson(type, message));
       }),
@@ -41,10 +41,10 @@ describe.each(messageTypes)('$name', (type) => {
   });
 
   it('encodes to the same bytes with any part size', () => {
-    const drawn = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
+    const inputs = fc.tuple(messageOf(type), fc.integer({ min: 1, max: 300 }));
     fc.assert(
-      fc.property(drawn, ([message, partBytes]) => {
-        const parts = partsOf(measured(inParts(type, message, partBytes)));
+      fc.property(inputs, ([message, partBytes]) => {
+        const parts = readParts(finishMeasuring(inParts(type, message, partBytes)));
         expect(Buffer.concat(parts)).toEqual(type.encode(message));
       }),
     );
@@ -63,11 +63,11 @@ it.each<[string, MessageType<object>, object]>([
     txnResponse,
     { responses: kvs.map((prevKv) => ({ responsePut: { prevKv } })) },
   ],
-])('encodes %s in parts of about 64 KiB, and yields while measuring', (_what, type, message) => {
+])('encodes %s in parts of about 64 KiB, and yields while measuring', (_label, type, message) => {
   const measuring = type.encodeInParts(message)!;
 
   expect(measuring.next().done).toBe(false);
-  const parts = partsOf(measured(measuring));
+  const parts = readParts(finishMeasuring(measuring));
 
   expect(Buffer.concat(parts).equals(type.encode(message))).toBe(true);
   expect(Math.max(...parts.map((part) => part.length))).toBeLessThan(2 * 65_536);
@@ -89,9 +89,9 @@ it('does not split a short message into parts', () => {
 });
 
 it('throws if a message changes while it is sent, without affecting other messages', () => {
-  const changing = kvs.slice(0, 5_000);
-  const { next } = measured(rangeResponse.encodeInParts({ kvs: changing })!);
-  changing[0] = { key: 'a longer key', modRevision: 0, value: 'v'.repeat(200) };
+  const mutableKvs = kvs.slice(0, 5_000);
+  const { next } = finishMeasuring(rangeResponse.encodeInParts({ kvs: mutableKvs })!);
+  mutableKvs[0] = { key: 'a longer key', modRevision: 0, value: 'v'.repeat(200) };
 
   expect(next).toThrow('A message has changed');
   expect(keyValue.encode({ key: 'a' })).toEqual(Buffer.from([10, 1, 97]));

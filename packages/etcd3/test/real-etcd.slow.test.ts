@@ -15,7 +15,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
   beforeAll(async () => (etcd = await RealEtcd.start()));
   afterAll(() => etcd[Symbol.asyncDispose]());
 
-  async function once<Request extends object, Response extends object>(
+  async function callGrpc<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Sparse<Request>,
   ): Promise<Response> {
@@ -24,7 +24,7 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
   }
 
   /** Sends a request over gRPC and through the gateway, and expects equivalent responses. */
-  async function same<Request extends object, Response extends object>(
+  async function expectSameResponse<Request extends object, Response extends object>(
     rpc: Rpc<Request, Response>,
     request: Sparse<Request>,
   ): Promise<Response | string> {
@@ -35,19 +35,23 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
       expect(JSON.parse(gateway.text)).toMatchObject({ code: grpc.status, message: grpc.message });
       return grpc.message;
     }
-    const answer = rpc.response.decode(bytes);
-    const later = readJson(rpc.response, gateway.text);
-    expect(masked(rpc.response, later)).toEqual(masked(rpc.response, answer));
-    expect(plain(writeJson(rpc.response, later as Sparse<Response>))).toBe(plain(gateway.text));
-    expect(rpc.response.encode(answer as Sparse<Response>)).toEqual(bytes);
-    return answer;
+    const grpcResponse = rpc.response.decode(bytes);
+    const jsonResponse = readJson(rpc.response, gateway.text);
+    expect(withoutVolatileFields(rpc.response, jsonResponse)).toEqual(
+      withoutVolatileFields(rpc.response, grpcResponse),
+    );
+    expect(normalizeJson(writeJson(rpc.response, jsonResponse as Sparse<Response>))).toBe(
+      normalizeJson(gateway.text),
+    );
+    expect(rpc.response.encode(grpcResponse as Sparse<Response>)).toEqual(bytes);
+    return grpcResponse;
   }
 
   it('responds to writes identically over gRPC and JSON', async () => {
     const kv = { key: 'a\u00ff\u0000', value: 'x'.repeat(300), prevKv: true };
-    await same(rpcs.put, kv);
-    await same(rpcs.put, { ...kv, value: '', lease: -5n });
-    await same(rpcs.put, { key: 'b' });
+    await expectSameResponse(rpcs.put, kv);
+    await expectSameResponse(rpcs.put, { ...kv, value: '', lease: -5n });
+    await expectSameResponse(rpcs.put, { key: 'b' });
     const txn = {
       compare: [
         { key: 'a', target: 0 },
@@ -61,86 +65,87 @@ describe.skipIf(noEtcd !== undefined)('a real etcd', () => {
         { requestTxn: { failure: [{ requestPut: { key: 'f' } }] } },
       ],
     };
-    expect(await same(rpcs.txn, txn)).toMatchObject({ succeeded: true });
-    await same(rpcs.txn, { success: [{}] });
-    await same(rpcs.deleteRange, { key: 'x', rangeEnd: 'z', prevKv: true });
-    await same(rpcs.compact, { revision: 999 });
+    expect(await expectSameResponse(rpcs.txn, txn)).toMatchObject({ succeeded: true });
+    await expectSameResponse(rpcs.txn, { success: [{}] });
+    await expectSameResponse(rpcs.deleteRange, { key: 'x', rangeEnd: 'z', prevKv: true });
+    await expectSameResponse(rpcs.compact, { revision: 999 });
   });
 
   it('responds to arbitrary ranges identically over gRPC and JSON', async () => {
-    for (const key of ['k1', 'k2', 'k3']) await same(rpcs.put, { key, value: `${key}\u0080` });
-    const drawn = messageOf(rangeRequest).map((request) => ({
+    for (const key of ['k1', 'k2', 'k3'])
+      await expectSameResponse(rpcs.put, { key, value: `${key}\u0080` });
+    const requests = messageOf(rangeRequest).map((request) => ({
       ...request,
       key: 'k',
       rangeEnd: 'l',
       revision: 0,
     }));
     await fc.assert(
-      fc.asyncProperty(drawn, async (request) => {
-        await same(rpcs.range, request);
+      fc.asyncProperty(requests, async (request) => {
+        await expectSameResponse(rpcs.range, request);
       }),
     );
   });
 
   it('responds to lease and member calls identically over gRPC and JSON', async () => {
     const id = -7n;
-    expect(await once(rpcs.leaseGrant, { id, ttl: 5_000 })).toMatchObject({ id, ttl: 5_000 });
-    await same(rpcs.leaseGrant, { id });
-    await same(rpcs.put, { key: 'leased', lease: id });
-    expect(await same(rpcs.leaseLeases, {})).toMatchObject({ leases: [{ id }] });
-    const left = await once(rpcs.leaseTimeToLive, { id, keys: true });
-    expect(left).toMatchObject({ id, grantedTtl: 5_000, keys: ['leased'] });
-    await same(rpcs.leaseTimeToLive, { id: 3n });
-    await same(rpcs.memberList, {});
-    await same(rpcs.memberRemove, { id: 2n ** 64n - 1n });
-    await same(rpcs.status, {});
-    await same(rpcs.moveLeader, { targetId: 1n });
+    expect(await callGrpc(rpcs.leaseGrant, { id, ttl: 5_000 })).toMatchObject({ id, ttl: 5_000 });
+    await expectSameResponse(rpcs.leaseGrant, { id });
+    await expectSameResponse(rpcs.put, { key: 'leased', lease: id });
+    expect(await expectSameResponse(rpcs.leaseLeases, {})).toMatchObject({ leases: [{ id }] });
+    const timeToLive = await callGrpc(rpcs.leaseTimeToLive, { id, keys: true });
+    expect(timeToLive).toMatchObject({ id, grantedTtl: 5_000, keys: ['leased'] });
+    await expectSameResponse(rpcs.leaseTimeToLive, { id: 3n });
+    await expectSameResponse(rpcs.memberList, {});
+    await expectSameResponse(rpcs.memberRemove, { id: 2n ** 64n - 1n });
+    await expectSameResponse(rpcs.status, {});
+    await expectSameResponse(rpcs.moveLeader, { targetId: 1n });
   });
 
   it('responds to alarm and auth calls identically over gRPC and JSON', async () => {
     const alarm = { memberId: 3n, alarm: 2 };
-    expect(await once(rpcs.alarm, { ...alarm, action: 1 })).toMatchObject({ alarms: [alarm] });
-    await same(rpcs.alarm, { action: 0 });
-    expect(await once(rpcs.alarm, { ...alarm, action: 2 })).toMatchObject({ alarms: [alarm] });
-    await once(rpcs.userAdd, { name: 'ü', options: { noPassword: true } });
-    await same(rpcs.userList, {});
-    await once(rpcs.roleAdd, { name: 'r' });
-    await once(rpcs.roleGrantPermission, {
+    expect(await callGrpc(rpcs.alarm, { ...alarm, action: 1 })).toMatchObject({ alarms: [alarm] });
+    await expectSameResponse(rpcs.alarm, { action: 0 });
+    expect(await callGrpc(rpcs.alarm, { ...alarm, action: 2 })).toMatchObject({ alarms: [alarm] });
+    await callGrpc(rpcs.userAdd, { name: 'ü', options: { noPassword: true } });
+    await expectSameResponse(rpcs.userList, {});
+    await callGrpc(rpcs.roleAdd, { name: 'r' });
+    await callGrpc(rpcs.roleGrantPermission, {
       name: 'r',
       perm: { permType: 2, key: 'a', rangeEnd: 'b' },
     });
-    await once(rpcs.userGrantRole, { user: 'ü', role: 'r' });
-    expect(await same(rpcs.roleGet, { role: 'r' })).toMatchObject({
+    await callGrpc(rpcs.userGrantRole, { user: 'ü', role: 'r' });
+    expect(await expectSameResponse(rpcs.roleGet, { role: 'r' })).toMatchObject({
       perm: [{ permType: 2, key: 'a' }],
     });
-    expect(await same(rpcs.userGet, { name: 'ü' })).toMatchObject({ roles: ['r'] });
-    await once(rpcs.roleRevokePermission, { role: 'r', key: 'a', rangeEnd: 'b' });
-    await once(rpcs.userChangePassword, { name: 'ü', password: 'x' });
-    await once(rpcs.userRevokeRole, { name: 'ü', role: 'r' });
-    await once(rpcs.roleDelete, { role: 'r' });
-    await same(rpcs.roleDelete, { role: 'r' });
-    await once(rpcs.userDelete, { name: 'ü' });
-    await same(rpcs.authenticate, { name: 'ü', password: 'x' });
-    await same(rpcs.authEnable, {});
+    expect(await expectSameResponse(rpcs.userGet, { name: 'ü' })).toMatchObject({ roles: ['r'] });
+    await callGrpc(rpcs.roleRevokePermission, { role: 'r', key: 'a', rangeEnd: 'b' });
+    await callGrpc(rpcs.userChangePassword, { name: 'ü', password: 'x' });
+    await callGrpc(rpcs.userRevokeRole, { name: 'ü', role: 'r' });
+    await callGrpc(rpcs.roleDelete, { role: 'r' });
+    await expectSameResponse(rpcs.roleDelete, { role: 'r' });
+    await callGrpc(rpcs.userDelete, { name: 'ü' });
+    await expectSameResponse(rpcs.authenticate, { name: 'ü', password: 'x' });
+    await expectSameResponse(rpcs.authEnable, {});
   });
 
   it('reports the same errors for malformed protobuf', async () => {
     const tags = [0x0a, 0x12, 0x18, 0x20, 0x7b, 0x7c, 0x1c, 0x00, 0x0d, 0x85, 0x01, 0xff];
     const byte = fc.oneof(fc.constantFrom(...tags), fc.nat(4), fc.nat(255));
-    const words = 'grpc: error unmarshalling request: ';
+    const errorPrefix = 'grpc: error unmarshalling request: ';
     await fc.assert(
-      fc.asyncProperty(fc.array(byte, { maxLength: 14 }), async (drawn) => {
-        const bytes = Buffer.from(drawn);
+      fc.asyncProperty(fc.array(byte, { maxLength: 14 }), async (byteValues) => {
+        const bytes = Buffer.from(byteValues);
         const { status, message } = await etcd.grpc(rpcs.range.path, bytes);
-        const real = status === 13 ? message.slice(words.length) : '';
-        expect(faultIn(rangeRequest, bytes)).toBe(real);
+        const etcdError = status === 13 ? message.slice(errorPrefix.length) : '';
+        expect(decodeErrorMessage(rangeRequest, bytes)).toBe(etcdError);
       }),
       { numRuns: 300 },
     );
   });
 });
 
-const counters = new Set([
+const volatileFields = new Set([
   'revision',
   'mod_revision',
   'version',
@@ -153,17 +158,17 @@ const counters = new Set([
 ]);
 
 /** Removes differences between etcd versions in whitespace and optional escapes. */
-function plain(json: string): string {
+function normalizeJson(json: string): string {
   return JSON.stringify(JSON.parse(json));
 }
 
 /** Omits the fields that change between two identical calls. */
-function masked<T extends object>(type: MessageType<T>, message: T): unknown {
+function withoutVolatileFields<T extends object>(type: MessageType<T>, message: T): unknown {
   const json = writeJson(type, message as Sparse<T>);
-  return JSON.parse(json, (name, value: unknown) => (counters.has(name) ? undefined : value));
+  return JSON.parse(json, (name, value: unknown) => (volatileFields.has(name) ? undefined : value));
 }
 
-function faultIn<T extends object>(type: MessageType<T>, bytes: Buffer): string {
+function decodeErrorMessage<T extends object>(type: MessageType<T>, bytes: Buffer): string {
   try {
     type.decode(bytes);
     return '';

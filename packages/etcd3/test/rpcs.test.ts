@@ -9,11 +9,11 @@ it('maps gateway paths under /v3 and /v3beta to their calls', () => {
 });
 
 it('uses each path for only one call', () => {
-  const all = Object.values(rpcs).flatMap(({ path, gatewayPaths }) => [path, ...gatewayPaths]);
-  expect(new Set(all).size).toBe(all.length);
+  const paths = Object.values(rpcs).flatMap(({ path, gatewayPaths }) => [path, ...gatewayPaths]);
+  expect(new Set(paths).size).toBe(paths.length);
 });
 
 it('gives each failure a distinct message', () => {
-  const texts = Object.values(failures).map(({ message }) => message);
-  expect(new Set(texts).size).toBe(texts.length);
+  const messages = Object.values(failures).map(({ message }) => message);
+  expect(new Set(messages).size).toBe(messages.length);
 });

@@ -5,8 +5,8 @@ import type { Failure } from '../src/index.js';
 import { failures, rangeResponse, txnResponse } from '../src/index.js';
 
 it('has a code and a message for every store error', () => {
-  const known: Readonly<Record<MvccError, Failure>> = failures;
-  expect(known.emptyKey.message).toBe('etcdserver: key is not provided');
+  const storeFailures: Readonly<Record<MvccError, Failure>> = failures;
+  expect(storeFailures.emptyKey.message).toBe('etcdserver: key is not provided');
 });
 
 it("encodes the store's responses, with the member's IDs added to the header", () => {

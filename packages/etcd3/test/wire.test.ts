@@ -76,9 +76,9 @@ describe('encode', () => {
   });
 
   it('keeps the maximum int64 positive', () => {
-    const greatest = hex('18 ffffffffffffffff7f');
-    const { limit } = rangeRequest.decode(greatest);
-    expect(rangeRequest.encode({ limit })).toEqual(greatest);
+    const maxLimit = hex('18 ffffffffffffffff7f');
+    const { limit } = rangeRequest.decode(maxLimit);
+    expect(rangeRequest.encode({ limit })).toEqual(maxLimit);
   });
 
   it('handles messages of several megabytes', () => {
@@ -94,9 +94,9 @@ describe('encode', () => {
 
 describe('decode', () => {
   it('skips unknown fields, including groups', () => {
-    const unknown = '9801 05' + '9a01 02 ffff' + '9901 0102030405060708' + '9d01 01020304';
+    const unknownFields = '9801 05' + '9a01 02 ffff' + '9901 0102030405060708' + '9d01 01020304';
     const group = '9b01 0805 9b01 9c01 9c01';
-    const bytes = hex(`${unknown} 0a0161 ${group} 120162`);
+    const bytes = hex(`${unknownFields} 0a0161 ${group} 120162`);
     expect(putRequest.decode(bytes)).toMatchObject({ key: 'a', value: 'b' });
   });
 
@@ -107,21 +107,21 @@ describe('decode', () => {
 
   it('merges concatenated messages', () => {
     // This lets a server encode events once and combine them with each watcher's own fields.
-    const head = watchResponse.encode({ header: { revision: 7 }, watchId: 3 });
+    const headerPart = watchResponse.encode({ header: { revision: 7 }, watchId: 3 });
     const events = watchResponse.encode({ events: [{ kv: { key: 'a' } }] });
-    const joined = watchResponse.decode(Buffer.concat([head, events]));
+    const joined = watchResponse.decode(Buffer.concat([headerPart, events]));
     expect(joined).toMatchObject({ watchId: 3, events: [{ type: 0, kv: { key: 'a' } }] });
 
-    const halves = hex('0a02 0801 0a02 1802');
-    expect(watchResponse.decode(halves).header).toMatchObject({ clusterId: 1n, revision: 2 });
+    const splitHeader = hex('0a02 0801 0a02 1802');
+    expect(watchResponse.decode(splitHeader).header).toMatchObject({ clusterId: 1n, revision: 2 });
   });
 
   it('keeps the last field of a oneof', () => {
-    const both = Buffer.concat([
+    const concatenated = Buffer.concat([
       requestOp.encode({ requestPut: { key: 'a' } }),
       requestOp.encode({ requestRange: { key: 'b' } }),
     ]);
-    const { requestPut, requestRange } = requestOp.decode(both);
+    const { requestPut, requestRange } = requestOp.decode(concatenated);
     expect([requestPut, requestRange?.key]).toEqual([undefined, 'b']);
     expect(compare.decode(hex('2005 3003'))).toMatchObject({ version: 0, modRevision: 3 });
   });
@@ -152,18 +152,20 @@ describe('decode', () => {
   });
 
   it('accepts transactions nested as deep as etcd allows, but limits the depth', () => {
-    expect(depthOf(txnRequest.decode(nested(200)))).toBe(200);
-    expect(() => txnRequest.decode(nested(600))).toThrow('exceeded maximum recursion depth');
+    expect(nestingDepth(txnRequest.decode(encodeNestedTxn(200)))).toBe(200);
+    expect(() => txnRequest.decode(encodeNestedTxn(600))).toThrow(
+      'exceeded maximum recursion depth',
+    );
   });
 });
 
-function nested(depth: number): Buffer {
+function encodeNestedTxn(depth: number): Buffer {
   let txn: Sparse<TxnRequest> = {};
   for (let level = 0; level < depth; level++) txn = { success: [{ requestTxn: txn }] };
   return txnRequest.encode(txn);
 }
 
-function depthOf(txn: TxnRequest): number {
+function nestingDepth(txn: TxnRequest): number {
   const next = txn.success[0]?.requestTxn;
-  return next === undefined ? 0 : 1 + depthOf(next);
+  return next === undefined ? 0 : 1 + nestingDepth(next);
 }

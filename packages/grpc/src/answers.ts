@@ -2,19 +2,19 @@
 import { frameBytesMax, frameFlag, frameOf, frameType } from './frames.js';
 import { encodeFields } from './hpack/encoder.js';
 
-const plainType = 'application/grpc';
+const defaultContentType = 'application/grpc';
 
 /** Returns the HEADERS frame that precedes the first message. */
 export function headFrame(contentType: string): Buffer {
-  return contentType === plainType ? plainHead : answerHead(contentType);
+  return contentType === defaultContentType ? defaultHeadersFrame : buildHeadersFrame(contentType);
 }
 
 /** The trailers that end a successful call. */
-export const okFrame = endFrame([['grpc-status', '0']]);
+export const okFrame = endStreamFrame([['grpc-status', '0']]);
 
 /** Returns the trailers that end a call with an error after its headers have been sent. */
 export function failureFrame(code: number, message: string): Buffer {
-  return endFrame(failure(code, message));
+  return endStreamFrame(statusFields(code, message));
 }
 
 /** Returns a Trailers-Only response, for a call that fails before its first message. */
@@ -24,10 +24,10 @@ export function refusalFrame(
   message: string,
   httpStatus = 200,
 ): Buffer {
-  return endFrame([
+  return endStreamFrame([
     [':status', String(httpStatus)],
     ['content-type', contentType],
-    ...failure(code, message),
+    ...statusFields(code, message),
   ]);
 }
 
@@ -35,19 +35,19 @@ export function refusalFrame(
 export function headerFrames(fields: Iterable<Field>): readonly Buffer[] {
   const block = encodeFields(fields);
   const frames: Buffer[] = [];
-  for (let at = 0; at === 0 || at < block.length; at += frameBytesMax) {
-    const type = at === 0 ? frameType.headers : frameType.continuation;
-    const flags = at + frameBytesMax < block.length ? 0 : frameFlag.endHeaders;
-    frames.push(frameOf(type, flags, 0, block.subarray(at, at + frameBytesMax)));
+  for (let offset = 0; offset === 0 || offset < block.length; offset += frameBytesMax) {
+    const type = offset === 0 ? frameType.headers : frameType.continuation;
+    const flags = offset + frameBytesMax < block.length ? 0 : frameFlag.endHeaders;
+    frames.push(frameOf(type, flags, 0, block.subarray(offset, offset + frameBytesMax)));
   }
   return frames;
 }
 
 type Field = readonly [name: string, value: string];
 
-const plainHead = answerHead(plainType);
+const defaultHeadersFrame = buildHeadersFrame(defaultContentType);
 
-function answerHead(contentType: string): Buffer {
+function buildHeadersFrame(contentType: string): Buffer {
   const block = encodeFields([
     [':status', '200'],
     ['content-type', contentType],
@@ -55,15 +55,15 @@ function answerHead(contentType: string): Buffer {
   return frameOf(frameType.headers, frameFlag.endHeaders, 0, block);
 }
 
-function endFrame(fields: readonly Field[]): Buffer {
+function endStreamFrame(fields: readonly Field[]): Buffer {
   const flags = frameFlag.endHeaders | frameFlag.endStream;
   return frameOf(frameType.headers, flags, 0, encodeFields(fields));
 }
 
-function failure(code: number, message: string): readonly Field[] {
+function statusFields(code: number, message: string): readonly Field[] {
   return [
     ['grpc-status', String(code)],
-    ['grpc-message', encodeMessage(message)],
+    ['grpc-message', encodeStatusMessage(message)],
   ];
 }
 
@@ -71,7 +71,7 @@ function failure(code: number, message: string): readonly Field[] {
  * Percent-encodes `%` and all bytes outside printable ASCII. The message is truncated to 4,000
  * bytes so that it fits in one frame.
  */
-function encodeMessage(message: string): string {
+function encodeStatusMessage(message: string): string {
   if (/^[ -$&-~]{0,4000}$/.test(message)) return message;
   const bytes = Buffer.from(message).subarray(0, 4_000).toString('latin1');
   return bytes.replace(/[^ -$&-~]/g, (byte) => {

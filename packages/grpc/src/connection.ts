@@ -29,7 +29,7 @@ const unreadBytesMax = 4 * 1024 * 1024;
 const keepalivePing = Buffer.from('are you?');
 const drainPing = Buffer.from('the last');
 /** The largest value of SETTINGS_MAX_CONCURRENT_STREAMS, which means no limit. */
-const unlimited = 2 ** 32 - 1;
+const unlimitedStreams = 2 ** 32 - 1;
 const settingsAck = frameOf(frameType.settings, frameFlag.ack, 0, Buffer.alloc(0));
 
 export class Connection {
@@ -41,9 +41,9 @@ export class Connection {
   readonly #headers: HeaderBlocks;
   readonly #guard: FloodGuard;
   readonly #streams: Streams;
-  readonly #pingRule: PingRule | undefined;
+  readonly #pingPolicy: PingRule | undefined;
   /** The number of stream frames that had been sent when the last PING arrived. */
-  #framesAtPing = 0;
+  #streamFramesAtLastPing = 0;
   #isDraining = false;
   #isClosed = false;
 
@@ -51,14 +51,14 @@ export class Connection {
     this.#options = options;
     this.#onFinished = onFinished;
     this.#reader = new FrameReader(
-      () => this.#greet(),
-      (type, flags, id, bytes, begin, end) => this.#frame(type, flags, id, bytes, begin, end),
+      () => this.#sendServerPreface(),
+      (type, flags, id, bytes, start, end) => this.#handleFrame(type, flags, id, bytes, start, end),
     );
     this.#sender = new Sender(socket);
     this.#headers = new HeaderBlocks(options.services);
     this.#guard = new FloodGuard(options.clock);
     const { pingIntervalMinMs = 0 } = options;
-    this.#pingRule = pingIntervalMinMs === 0 ? undefined : new PingRule(pingIntervalMinMs);
+    this.#pingPolicy = pingIntervalMinMs === 0 ? undefined : new PingRule(pingIntervalMinMs);
     this.#streams = new Streams(socket, this.#sender, options, this.#guard, () =>
       this.#finishIfDrained(),
     );
@@ -109,45 +109,52 @@ export class Connection {
     this.#streams.close();
   }
 
-  #greet(): void {
+  #sendServerPreface(): void {
     const { countMax } = this.#streams;
     this.#sender.control(
       settingsFrame([
         // The setting is omitted when there is no limit.
-        ...(countMax < unlimited ? [[setting.maxConcurrentStreams, countMax] as const] : []),
+        ...(countMax < unlimitedStreams ? [[setting.maxConcurrentStreams, countMax] as const] : []),
         [setting.initialWindowSize, streamWindow],
         [setting.maxHeaderListSize, headerListBytesMax],
       ]),
     );
-    const more = connectionWindow - windowAtStart;
-    this.#sender.control(numberFrame(frameType.windowUpdate, 0, more));
+    const increment = connectionWindow - windowAtStart;
+    this.#sender.control(numberFrame(frameType.windowUpdate, 0, increment));
   }
 
-  #frame(type: number, flags: number, id: number, bytes: Buffer, begin: number, end: number): void {
+  #handleFrame(
+    type: number,
+    flags: number,
+    id: number,
+    bytes: Buffer,
+    start: number,
+    end: number,
+  ): void {
     if (this.#isClosed) return;
     if (this.#headers.startedId !== undefined) {
-      this.#continuation(type, flags, id, bytes.subarray(begin, end));
+      this.#handleContinuation(type, flags, id, bytes.subarray(start, end));
       return;
     }
     switch (type) {
       case frameType.data:
-        this.#streams.data(flags, id, bytes, begin, end);
+        this.#streams.data(flags, id, bytes, start, end);
         return;
       case frameType.headers:
-        this.#headersFrame(flags, id, bytes, begin, end);
+        this.#handleHeaders(flags, id, bytes, start, end);
         return;
       case frameType.windowUpdate:
-        this.#windowUpdate(id, readNumber(bytes, begin, end) & windowMax);
+        this.#handleWindowUpdate(id, readUint32Payload(bytes, start, end) & windowMax);
         return;
       case frameType.reset:
-        readNumber(bytes, begin, end);
+        readUint32Payload(bytes, start, end);
         this.#streams.cancel(id);
         return;
       case frameType.settings:
-        this.#settings(flags, id, bytes, begin, end);
+        this.#handleSettings(flags, id, bytes, start, end);
         return;
       case frameType.ping:
-        this.#ping(flags, id, bytes.subarray(begin, end));
+        this.#handlePing(flags, id, bytes.subarray(start, end));
         return;
       case frameType.pushPromise:
       case frameType.continuation:
@@ -158,58 +165,64 @@ export class Connection {
     }
   }
 
-  #headersFrame(flags: number, id: number, bytes: Buffer, begin: number, end: number): void {
+  #handleHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     if (id % 2 === 0) throw protocolError(`a stream with id ${id}`);
-    const block = withoutPadding(flags, bytes, begin, end);
+    const block = withoutPadding(flags, bytes, start, end);
     if ((flags & frameFlag.priority) !== 0) block.begin += 5;
     if (block.begin > block.end) throw protocolError('HEADERS too short');
     const endsStream = (flags & frameFlag.endStream) !== 0;
     if ((flags & frameFlag.endHeaders) !== 0) {
-      this.#headerBlock(id, endsStream, bytes, block.begin, block.end);
+      this.#handleHeaderBlock(id, endsStream, bytes, block.begin, block.end);
     } else {
       this.#headers.start(id, endsStream, bytes.subarray(block.begin, block.end));
     }
   }
 
-  #continuation(type: number, flags: number, id: number, part: Buffer): void {
+  #handleContinuation(type: number, flags: number, id: number, fragment: Buffer): void {
     if (type !== frameType.continuation || id !== this.#headers.startedId) {
       throw protocolError('another frame in the middle of a header block');
     }
-    const whole = this.#headers.continue(part, (flags & frameFlag.endHeaders) !== 0);
-    if (whole === undefined) return;
-    this.#headerBlock(id, whole.endsStream, whole.block, 0, whole.block.length);
+    const complete = this.#headers.continue(fragment, (flags & frameFlag.endHeaders) !== 0);
+    if (complete === undefined) return;
+    this.#handleHeaderBlock(id, complete.endsStream, complete.block, 0, complete.block.length);
   }
 
-  #headerBlock(id: number, endsStream: boolean, bytes: Buffer, begin: number, end: number): void {
-    const head = this.#headers.read(bytes, begin, end);
+  #handleHeaderBlock(
+    id: number,
+    endsStream: boolean,
+    bytes: Buffer,
+    start: number,
+    end: number,
+  ): void {
+    const head = this.#headers.read(bytes, start, end);
     if (id > this.#streams.lastId) this.#streams.open(id, endsStream, head);
     else this.#streams.trailers(id, endsStream);
   }
 
-  #windowUpdate(id: number, more: number): void {
+  #handleWindowUpdate(id: number, increment: number): void {
     if (id > 0) {
-      this.#streams.widen(id, more);
+      this.#streams.widen(id, increment);
       return;
     }
-    if (more === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
-    this.#sender.window += more;
+    if (increment === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
+    this.#sender.window += increment;
     if (this.#sender.window > windowMax) {
       throw new ConnectionError(http2Error.flowControl, 'too large a window');
     }
   }
 
-  #settings(flags: number, id: number, bytes: Buffer, begin: number, end: number): void {
+  #handleSettings(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     const isAck = (flags & frameFlag.ack) !== 0;
     if (id !== 0) throw protocolError('SETTINGS on a stream');
-    if ((end - begin) % 6 !== 0 || (isAck && end > begin)) {
+    if ((end - start) % 6 !== 0 || (isAck && end > start)) {
       throw new ConnectionError(http2Error.frameSize, 'SETTINGS with an invalid size');
     }
     if (isAck) return;
     this.#guard.count('SETTINGS', 10);
     let window: number | undefined;
-    for (let at = begin; at < end; at += 6) {
-      const name = bytes.readUInt16BE(at);
-      const value = bytes.readUInt32BE(at + 2);
+    for (let offset = start; offset < end; offset += 6) {
+      const name = bytes.readUInt16BE(offset);
+      const value = bytes.readUInt32BE(offset + 2);
       if (name === setting.initialWindowSize) window = value;
       else if (name === setting.headerTableSize) this.#sender.followTableSize(value);
       else if (name === setting.maxFrameSize && (value < frameBytesMax || value >= 2 ** 24)) {
@@ -224,26 +237,26 @@ export class Connection {
     this.#sender.control(settingsAck);
   }
 
-  #ping(flags: number, id: number, payload: Buffer): void {
+  #handlePing(flags: number, id: number, payload: Buffer): void {
     if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize, 'PING');
     if (id !== 0) throw protocolError('PING on a stream');
     if ((flags & frameFlag.ack) !== 0) {
-      if (this.#isDraining && payload.equals(drainPing)) this.#refuseLaterCalls();
+      if (this.#isDraining && payload.equals(drainPing)) this.#sendFinalGoAway();
       return;
     }
     // Go clients send a PING whenever they receive data, to measure the connection, so those pings
     // do not count as a flood.
-    const hasAnswered = this.#framesAtPing !== this.#sender.streamFrames;
-    if (!hasAnswered) this.#guard.count('PING');
-    this.#framesAtPing = this.#sender.streamFrames;
+    const hasSentToStream = this.#streamFramesAtLastPing !== this.#sender.streamFrames;
+    if (!hasSentToStream) this.#guard.count('PING');
+    this.#streamFramesAtLastPing = this.#sender.streamFrames;
     this.#sender.control(frameOf(frameType.ping, frameFlag.ack, 0, payload));
     const now = this.#options.clock.now();
-    if (this.#pingRule?.allows(now, hasAnswered, this.#streams.size > 0) === false) {
+    if (this.#pingPolicy?.allows(now, hasSentToStream, this.#streams.size > 0) === false) {
       throw new ConnectionError(http2Error.enhanceYourCalm, 'too_many_pings');
     }
   }
 
-  #refuseLaterCalls(): void {
+  #sendFinalGoAway(): void {
     if (this.#streams.lastIdMax !== windowMax) return;
     this.#streams.lastIdMax = this.#streams.lastId;
     this.#sender.control(goAwayFrame(this.#streams.lastId, http2Error.none, ''));
@@ -255,10 +268,10 @@ export class Connection {
   }
 
   #abort(error: unknown): void {
-    const isKnown = error instanceof ConnectionError;
-    if (!isKnown) this.#options.onError(error, '');
-    const code = isKnown ? error.code : http2Error.internal;
-    const text = isKnown ? error.message : '';
+    const isConnectionError = error instanceof ConnectionError;
+    if (!isConnectionError) this.#options.onError(error, '');
+    const code = isConnectionError ? error.code : http2Error.internal;
+    const text = isConnectionError ? error.message : '';
     this.#sender.control(goAwayFrame(this.#streams.lastId, code, text));
     this.#finish();
   }
@@ -271,8 +284,8 @@ export class Connection {
   }
 }
 
-function readNumber(bytes: Buffer, begin: number, end: number): number {
-  if (end - begin !== 4)
+function readUint32Payload(bytes: Buffer, start: number, end: number): number {
+  if (end - start !== 4)
     throw new ConnectionError(http2Error.frameSize, 'a frame with an invalid size');
-  return bytes.readUInt32BE(begin);
+  return bytes.readUInt32BE(start);
 }

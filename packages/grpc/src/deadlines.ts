@@ -2,26 +2,26 @@
 // calls finish long before their deadline, and a timer per call would cost more than the response.
 import type { Clock, Timer } from '@corral/kit';
 
-type Limited = { readonly deadline: number | undefined; expire(): void };
+type Expirable = { readonly deadline: number | undefined; expire(): void };
 
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #calls = new Set<Limited>();
+  readonly #calls = new Set<Expirable>();
   #timer: Timer | undefined;
-  #timerAt = Infinity;
+  #timerDeadline = Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  add(call: Limited): void {
+  add(call: Expirable): void {
     if (call.deadline === undefined) return;
     this.#calls.add(call);
-    if (call.deadline < this.#timerAt) this.#set(call.deadline);
+    if (call.deadline < this.#timerDeadline) this.#armTimer(call.deadline);
   }
 
   delete(call: object): void {
-    this.#calls.delete(call as Limited);
+    this.#calls.delete(call as Expirable);
   }
 
   close(): void {
@@ -29,16 +29,16 @@ export class Deadlines {
     this.#calls.clear();
   }
 
-  #set(at: number): void {
+  #armTimer(deadline: number): void {
     this.#timer?.cancel();
-    this.#timerAt = at;
-    const delayMs = Math.max(0, at - this.#clock.now());
-    this.#timer = this.#clock.setTimer(delayMs, () => this.#expire(), { background: true });
+    this.#timerDeadline = deadline;
+    const delayMs = Math.max(0, deadline - this.#clock.now());
+    this.#timer = this.#clock.setTimer(delayMs, () => this.#expireOverdue(), { background: true });
   }
 
-  #expire(): void {
+  #expireOverdue(): void {
     this.#timer = undefined;
-    this.#timerAt = Infinity;
+    this.#timerDeadline = Infinity;
     const now = this.#clock.now();
     let next = Infinity;
     for (const call of this.#calls) {
@@ -50,6 +50,6 @@ export class Deadlines {
       this.#calls.delete(call);
       call.expire();
     }
-    if (next < this.#timerAt) this.#set(next);
+    if (next < this.#timerDeadline) this.#armTimer(next);
   }
 }

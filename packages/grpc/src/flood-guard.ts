@@ -8,7 +8,7 @@ const periodMs = 1_000;
 
 export class FloodGuard {
   readonly #clock: Pick<Clock, 'now'>;
-  #since = 0;
+  #periodStart = 0;
   #frames = 0;
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -16,14 +16,14 @@ export class FloodGuard {
   }
 
   /** Counts a frame that demands a reply or wastes work. `weight` is its relative cost. */
-  count(what: string, weight = 1): void {
+  count(frameName: string, weight = 1): void {
     this.#frames += weight;
     if (this.#frames < framesMax) return;
     const now = this.#clock.now();
-    if (now - this.#since < periodMs) {
-      throw new ConnectionError(http2Error.enhanceYourCalm, `too many frames: ${what}`);
+    if (now - this.#periodStart < periodMs) {
+      throw new ConnectionError(http2Error.enhanceYourCalm, `too many frames: ${frameName}`);
     }
-    this.#since = now;
+    this.#periodStart = now;
     this.#frames = 0;
   }
 }

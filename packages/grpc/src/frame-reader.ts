@@ -7,7 +7,7 @@ export type FrameHandler = (
   flags: number,
   id: number,
   bytes: Buffer,
-  begin: number,
+  start: number,
   end: number,
 ) => void;
 
@@ -19,7 +19,7 @@ export class FrameReader {
   isOpen = false;
   readonly #onOpen: () => void;
   readonly #handle: FrameHandler;
-  #rest: Buffer | undefined;
+  #partial: Buffer | undefined;
 
   constructor(onOpen: () => void, handle: FrameHandler) {
     this.#onOpen = onOpen;
@@ -28,9 +28,9 @@ export class FrameReader {
 
   /** Passes each complete frame to the handler, and buffers the rest for the next call. */
   read(chunk: Buffer): void {
-    const bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk]);
-    this.#rest = undefined;
-    let at = 0;
+    const bytes = this.#partial === undefined ? chunk : Buffer.concat([this.#partial, chunk]);
+    this.#partial = undefined;
+    let offset = 0;
     if (!this.isOpen) {
       const length = Math.min(bytes.length, clientPreface.length);
       if (bytes.compare(clientPreface, 0, length, 0, length) !== 0) {
@@ -39,31 +39,32 @@ export class FrameReader {
       if (length === clientPreface.length) {
         this.isOpen = true;
         this.#onOpen();
-        at = length;
+        offset = length;
       }
     }
-    if (this.isOpen) at = readFrames(bytes, at, this.#handle);
-    if (at < bytes.length) this.#rest = bytes.subarray(at);
+    if (this.isOpen) offset = readFrames(bytes, offset, this.#handle);
+    if (offset < bytes.length) this.#partial = bytes.subarray(offset);
   }
 }
 
 /** Handles all complete frames, and returns the offset of the first incomplete one. */
-function readFrames(bytes: Buffer, from: number, handle: FrameHandler): number {
-  let at = from;
-  while (at + frameHeadBytes <= bytes.length) {
-    const length = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
+function readFrames(bytes: Buffer, startOffset: number, handle: FrameHandler): number {
+  let offset = startOffset;
+  while (offset + frameHeadBytes <= bytes.length) {
+    const length =
+      ((bytes[offset] ?? 0) << 16) | ((bytes[offset + 1] ?? 0) << 8) | (bytes[offset + 2] ?? 0);
     if (length > frameBytesMax) {
       throw new ConnectionError(http2Error.frameSize, `a frame of ${length} bytes`);
     }
-    const begin = at + frameHeadBytes;
-    if (begin + length > bytes.length) break;
+    const start = offset + frameHeadBytes;
+    if (start + length > bytes.length) break;
     const id =
-      (((bytes[at + 5] ?? 0) & 0x7f) << 24) |
-      ((bytes[at + 6] ?? 0) << 16) |
-      ((bytes[at + 7] ?? 0) << 8) |
-      (bytes[at + 8] ?? 0);
-    handle(bytes[at + 3] ?? 0, bytes[at + 4] ?? 0, id, bytes, begin, begin + length);
-    at = begin + length;
+      (((bytes[offset + 5] ?? 0) & 0x7f) << 24) |
+      ((bytes[offset + 6] ?? 0) << 16) |
+      ((bytes[offset + 7] ?? 0) << 8) |
+      (bytes[offset + 8] ?? 0);
+    handle(bytes[offset + 3] ?? 0, bytes[offset + 4] ?? 0, id, bytes, start, start + length);
+    offset = start + length;
   }
-  return at;
+  return offset;
 }

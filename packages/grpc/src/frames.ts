@@ -68,13 +68,13 @@ export function protocolError(message: string): ConnectionError {
 export function withoutPadding(
   flags: number,
   bytes: Buffer,
-  begin: number,
+  start: number,
   end: number,
 ): { begin: number; end: number } {
-  if ((flags & frameFlag.padded) === 0) return { begin, end };
-  const length = begin < end ? (bytes[begin] ?? 0) : 0;
-  if (begin + 1 + length > end) throw protocolError('more padding than payload');
-  return { begin: begin + 1, end: end - length };
+  if ((flags & frameFlag.padded) === 0) return { begin: start, end };
+  const length = start < end ? (bytes[start] ?? 0) : 0;
+  if (start + 1 + length > end) throw protocolError('more padding than payload');
+  return { begin: start + 1, end: end - length };
 }
 
 /**
@@ -91,26 +91,26 @@ export function frameOf(type: number, flags: number, id: number, payload: Uint8A
 /** Writes the 9-byte frame header. */
 export function writeFrameHead(
   bytes: Buffer,
-  at: number,
+  offset: number,
   length: number,
   type: number,
   flags: number,
   id: number,
 ): void {
-  bytes[at] = length >>> 16;
-  bytes[at + 1] = length >>> 8;
-  bytes[at + 2] = length;
-  bytes[at + 3] = type;
-  bytes[at + 4] = flags;
-  writeStreamId(bytes, at, id);
+  bytes[offset] = length >>> 16;
+  bytes[offset + 1] = length >>> 8;
+  bytes[offset + 2] = length;
+  bytes[offset + 3] = type;
+  bytes[offset + 4] = flags;
+  writeStreamId(bytes, offset, id);
 }
 
 /** Writes the stream ID into the frame that starts at `offset`. */
-export function writeStreamId(bytes: Buffer, at: number, id: number): void {
-  bytes[at + 5] = id >>> 24;
-  bytes[at + 6] = id >>> 16;
-  bytes[at + 7] = id >>> 8;
-  bytes[at + 8] = id;
+export function writeStreamId(bytes: Buffer, offset: number, id: number): void {
+  bytes[offset + 5] = id >>> 24;
+  bytes[offset + 6] = id >>> 16;
+  bytes[offset + 7] = id >>> 8;
+  bytes[offset + 8] = id;
 }
 
 export function settingsFrame(values: readonly (readonly [id: number, value: number])[]): Buffer {

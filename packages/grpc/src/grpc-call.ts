@@ -23,11 +23,11 @@ export class GrpcCall extends Stream implements StreamCall {
   /** The request message of a unary call. */
   #request: Buffer | undefined = undefined;
   #reader: MessageReader | undefined = undefined;
-  #hasSentHead = false;
+  #hasSentHeaders = false;
   /** Cleared once it has been notified of the end. */
   #observer: CallObserver | undefined;
   /** Whether the call sends a `LongMessage`, which is generated while it is being sent. */
-  #isLong = false;
+  #hasLongMessage = false;
 
   constructor(
     id: number,
@@ -55,59 +55,59 @@ export class GrpcCall extends Stream implements StreamCall {
   }
 
   begin(): void {
-    const { method, refusal, contentType } = this.#head;
-    if (refusal !== undefined) {
-      const { code, message, httpStatus } = refusal;
+    const { method, refusal: rejection, contentType } = this.#head;
+    if (rejection !== undefined) {
+      const { code, message, httpStatus } = rejection;
       this.#endWith(code, refusalFrame(contentType, code, message, httpStatus));
     } else if (method !== undefined && 'stream' in method) {
-      this.#attempt(() => method.stream(this));
+      this.#runGuarded(() => method.stream(this));
     }
   }
 
-  received(bytes: Buffer, begin: number, end: number): void {
+  received(bytes: Buffer, start: number, end: number): void {
     if (this.isOver) return;
     // Fast path: nearly every message arrives in a frame of its own.
-    if (this.#reader === undefined && isWholeMessage(bytes, begin, end, this.#bytesMax)) {
-      this.#take(bytes.subarray(begin + 5, end));
+    if (this.#reader === undefined && isSingleCompleteMessage(bytes, start, end, this.#bytesMax)) {
+      this.#deliverMessage(bytes.subarray(start + 5, end));
       return;
     }
-    this.#attempt(() => {
+    this.#runGuarded(() => {
       this.#reader ??= new MessageReader(this.#bytesMax, this.#head.isGzip);
-      this.#reader.read(bytes, begin, end, (message) => this.#take(message));
-      this.#hold();
+      this.#reader.read(bytes, start, end, (message) => this.#deliverMessage(message));
+      this.#reportMemory();
     });
   }
 
   halfClosed(): void {
     if (this.isOver) return;
     const { method } = this.#head;
-    const isCut = (this.#reader?.heldBytes ?? 0) > 0;
-    if (isCut) {
+    const isTruncated = (this.#reader?.heldBytes ?? 0) > 0;
+    if (isTruncated) {
       this.fail(grpcStatus.unknown, 'unexpected EOF');
-      this.#tellCancelled();
+      this.#notifyCanceled();
     } else if (method === undefined || 'stream' in method)
-      this.#attempt(() => this.onHalfClose?.());
+      this.#runGuarded(() => this.onHalfClose?.());
     else if (this.#request === undefined) this.fail(grpcStatus.unknown, 'EOF');
-    else this.#answer(method, this.#request);
+    else this.#invokeUnary(method, this.#request);
   }
 
   cancelled(): void {
-    this.#cut();
+    this.#discardOutput();
     this.isOver = true;
-    this.#ended(grpcStatus.cancelled);
-    this.#tellCancelled();
+    this.#notifyEnded(grpcStatus.cancelled);
+    this.#notifyCanceled();
   }
 
   /** Ends the call because its deadline has passed. */
   expire(): void {
-    this.#cut();
+    this.#discardOutput();
     this.fail(grpcStatus.deadlineExceeded, 'context deadline exceeded');
-    this.#tellCancelled();
+    this.#notifyCanceled();
   }
 
   drained(): void {
     this.#host.grant(this);
-    if (!this.isOver) this.#attempt(() => this.onDrain?.());
+    if (!this.isOver) this.#runGuarded(() => this.onDrain?.());
   }
 
   /**
@@ -115,13 +115,13 @@ export class GrpcCall extends Stream implements StreamCall {
    * gets the status after them.
    */
   broken(error: unknown): void {
-    this.#cut();
-    this.#giveUp(error);
+    this.#discardOutput();
+    this.#abort(error);
   }
 
-  override take(length: number, target: Buffer, at: number): void {
-    super.take(length, target, at);
-    this.#hold();
+  override take(length: number, target: Buffer, offset: number): void {
+    super.take(length, target, offset);
+    this.#reportMemory();
   }
 
   sent(): void {
@@ -130,14 +130,14 @@ export class GrpcCall extends Stream implements StreamCall {
 
   send(message: Uint8Array | LongMessage): boolean {
     if (this.isOver || !this.#isSendable(message)) return false;
-    this.#sendHead();
+    this.#sendHeaders();
     this.#observer?.sent(message.length);
     return this.#host.sender.message(this, message);
   }
 
   end(): void {
     if (this.isOver) return;
-    this.#sendHead();
+    this.#sendHeaders();
     this.#endWith(grpcStatus.ok, okFrame);
   }
 
@@ -145,7 +145,7 @@ export class GrpcCall extends Stream implements StreamCall {
     if (this.isOver) return;
     this.#endWith(
       code,
-      this.#hasSentHead
+      this.#hasSentHeaders
         ? failureFrame(code, message)
         : refusalFrame(this.#head.contentType, code, message),
     );
@@ -155,95 +155,95 @@ export class GrpcCall extends Stream implements StreamCall {
     return this.#host.options.messageBytesMax ?? messageBytesMaxByDefault;
   }
 
-  #take(message: Buffer): void {
+  #deliverMessage(message: Buffer): void {
     const { method } = this.#head;
     this.#observer?.received(message.length);
     if (method !== undefined && 'unary' in method) this.#request ??= message;
-    else if (!this.isOver) this.#attempt(() => this.onMessage?.(message));
+    else if (!this.isOver) this.#runGuarded(() => this.onMessage?.(message));
   }
 
-  #answer(method: UnaryMethod, request: Buffer): void {
-    let answer;
+  #invokeUnary(method: UnaryMethod, request: Buffer): void {
+    let response;
     try {
-      answer = method.unary(request, this);
+      response = method.unary(request, this);
     } catch (error) {
       this.#failWith(error);
       return;
     }
-    if (!(answer instanceof Promise)) {
-      this.#reply(answer);
+    if (!(response instanceof Promise)) {
+      this.#sendUnaryResponse(response);
       return;
     }
     this.#host.hold(this, request.length);
-    answer.then(
-      (late) => this.#reply(late),
+    response.then(
+      (result) => this.#sendUnaryResponse(result),
       (error: unknown) => this.#failWith(error),
     );
   }
 
-  #reply(answer: Uint8Array | LongMessage): void {
-    if (this.isOver || !this.#isSendable(answer)) return;
+  #sendUnaryResponse(response: Uint8Array | LongMessage): void {
+    if (this.isOver || !this.#isSendable(response)) return;
     this.isOver = true;
-    this.#hasSentHead = true;
+    this.#hasSentHeaders = true;
     this.#request = undefined;
-    this.#observer?.sent(answer.length);
-    this.#ended(grpcStatus.ok);
-    this.#host.sender.answer(this, headFrame(this.#head.contentType), answer, okFrame);
-    this.#hold();
+    this.#observer?.sent(response.length);
+    this.#notifyEnded(grpcStatus.ok);
+    this.#host.sender.answer(this, headFrame(this.#head.contentType), response, okFrame);
+    this.#reportMemory();
   }
 
   /** Ends the call and returns false if the message is longer than any client accepts. */
   #isSendable(message: Uint8Array | LongMessage): boolean {
-    if (!(message instanceof Uint8Array)) this.#isLong = true;
-    const refusal = refusalOfLength(message.length);
-    if (refusal !== undefined) this.#giveUp(refusal);
-    return refusal === undefined;
+    if (!(message instanceof Uint8Array)) this.#hasLongMessage = true;
+    const rejection = refusalOfLength(message.length);
+    if (rejection !== undefined) this.#abort(rejection);
+    return rejection === undefined;
   }
 
   /** Reports to the connection how much memory the call currently holds. */
-  #hold(): void {
+  #reportMemory(): void {
     if (this.isOver && this.waitingBytes === 0) return;
     this.#host.hold(this, (this.#reader?.heldBytes ?? 0) + this.madeBytes);
   }
 
   /** Drops the queued data and the status that follows it. */
-  #cut(): void {
+  #discardOutput(): void {
     // A method that has finished needs no cancel notification, unless it is still generating a message.
-    if (this.isOver && !this.#isLong) this.onCancel = undefined;
+    if (this.isOver && !this.#hasLongMessage) this.onCancel = undefined;
     this.isOver = false;
     this.dropWaiting();
   }
 
-  #sendHead(): void {
-    if (this.#hasSentHead) return;
-    this.#hasSentHead = true;
+  #sendHeaders(): void {
+    if (this.#hasSentHeaders) return;
+    this.#hasSentHeaders = true;
     this.#host.sender.frame(headFrame(this.#head.contentType), this.id);
   }
 
   #endWith(code: number, frame: Buffer): void {
     this.isOver = true;
-    this.#ended(code);
+    this.#notifyEnded(code);
     this.#host.sender.end(this, frame);
   }
 
-  #ended(code: number): void {
+  #notifyEnded(code: number): void {
     this.#observer?.ended(code);
     this.#observer = undefined;
   }
 
   /** Runs `action`, and aborts the call if it throws. */
-  #attempt(run: () => void): void {
+  #runGuarded(action: () => void): void {
     try {
-      run();
+      action();
     } catch (error) {
-      this.#giveUp(error);
+      this.#abort(error);
     }
   }
 
   /** Fails the call and notifies the method, which did not end the call itself. */
-  #giveUp(error: unknown): void {
+  #abort(error: unknown): void {
     this.#failWith(error);
-    this.#tellCancelled();
+    this.#notifyCanceled();
   }
 
   #failWith(error: unknown): void {
@@ -255,19 +255,24 @@ export class GrpcCall extends Stream implements StreamCall {
     this.fail(grpcStatus.internal, 'internal error');
   }
 
-  #tellCancelled(): void {
-    const tell = this.onCancel;
+  #notifyCanceled(): void {
+    const onCancel = this.onCancel;
     this.onCancel = undefined;
-    this.#attempt(() => tell?.());
+    this.#runGuarded(() => onCancel?.());
   }
 }
 
-function isWholeMessage(bytes: Buffer, begin: number, end: number, bytesMax: number): boolean {
-  const length = end - begin - 5;
+function isSingleCompleteMessage(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  bytesMax: number,
+): boolean {
+  const length = end - start - 5;
   return (
     length >= 0 &&
     length <= bytesMax &&
-    bytes[begin] === 0 &&
-    bytes.readUInt32BE(begin + 1) === length
+    bytes[start] === 0 &&
+    bytes.readUInt32BE(start + 1) === length
   );
 }

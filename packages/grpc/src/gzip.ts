@@ -8,20 +8,21 @@ export function gunzip(message: Buffer, bytesMax: number): Buffer {
   // The last four bytes hold the uncompressed length, so an oversized message is rejected without
   // decompressing it.
   const length = message.length < 4 ? 0 : message.readUInt32LE(message.length - 4);
-  if (length > bytesMax) throw tooLarge(length, bytesMax);
+  if (length > bytesMax) throw tooLargeError(length, bytesMax);
   try {
     return gunzipSync(message, { maxOutputLength: Math.max(bytesMax, 1) });
   } catch (error) {
-    if (systemErrorCode(error) === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(bytesMax + 1, bytesMax);
-    const why = errorMessage(error);
+    if (systemErrorCode(error) === 'ERR_BUFFER_TOO_LARGE')
+      throw tooLargeError(bytesMax + 1, bytesMax);
+    const reason = errorMessage(error);
     throw new GrpcError(
       grpcStatus.internal,
-      `grpc: failed to decompress the received message: ${why}`,
+      `grpc: failed to decompress the received message: ${reason}`,
     );
   }
 }
 
-function tooLarge(length: number, bytesMax: number): GrpcError {
+function tooLargeError(length: number, bytesMax: number): GrpcError {
   const limit = `larger than max (${length} vs. ${bytesMax})`;
   return new GrpcError(
     grpcStatus.resourceExhausted,

@@ -13,10 +13,10 @@ export const headerListBytesMax = 1024 * 1024;
 /** Enough for a header list of the maximum size in frames of normal size. */
 const continuationsMax = 128;
 /** Limits on the number and size of cached blocks. */
-const knownMax = 100;
-const knownBytesMax = 1_024;
+const cachedBlocksMax = 100;
+const cachedBlockBytesMax = 1_024;
 
-type Started = {
+type PartialBlock = {
   readonly id: number;
   readonly endsStream: boolean;
   readonly parts: Buffer[];
@@ -26,10 +26,10 @@ type Started = {
 export class HeaderBlocks {
   readonly #services: Services;
   readonly #decoder = new HpackDecoder({ tableBytesMax, listBytesMax: headerListBytesMax });
-  readonly #known = new Map<string, RequestHead>();
+  readonly #cache = new Map<string, RequestHead>();
   /** The decoder's change count for which `#cache` is valid. */
-  #knownAt = 0;
-  #started: Started | undefined;
+  #cacheVersion = 0;
+  #partial: PartialBlock | undefined;
 
   constructor(services: Services) {
     this.#services = services;
@@ -37,51 +37,55 @@ export class HeaderBlocks {
 
   /** The stream whose header block is incomplete. No other frame may arrive before the rest of that block. */
   get startedId(): number | undefined {
-    return this.#started?.id;
+    return this.#partial?.id;
   }
 
-  start(id: number, endsStream: boolean, part: Buffer): void {
-    this.#started = { id, endsStream, parts: [Buffer.from(part)], bytes: part.length };
+  start(id: number, endsStream: boolean, fragment: Buffer): void {
+    this.#partial = { id, endsStream, parts: [Buffer.from(fragment)], bytes: fragment.length };
   }
 
   /** Adds a fragment. Returns the complete block after the last one. */
-  continue(part: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
-    const started = this.#started;
-    if (started === undefined) {
+  continue(fragment: Buffer, isLast: boolean): { block: Buffer; endsStream: boolean } | undefined {
+    const partial = this.#partial;
+    if (partial === undefined) {
       throw new ConnectionError(http2Error.protocol, 'CONTINUATION without HEADERS');
     }
-    started.parts.push(Buffer.from(part));
-    started.bytes += part.length;
-    if (started.bytes > headerListBytesMax || started.parts.length > continuationsMax) {
+    partial.parts.push(Buffer.from(fragment));
+    partial.bytes += fragment.length;
+    if (partial.bytes > headerListBytesMax || partial.parts.length > continuationsMax) {
       throw new ConnectionError(http2Error.enhanceYourCalm, 'too large a header block');
     }
     if (!isLast) return undefined;
-    this.#started = undefined;
-    return { block: Buffer.concat(started.parts), endsStream: started.endsStream };
+    this.#partial = undefined;
+    return { block: Buffer.concat(partial.parts), endsStream: partial.endsStream };
   }
 
   /** Decodes the block in `bytes` from `start` to `end`. */
-  read(bytes: Buffer, begin: number, end: number): RequestHead {
+  read(bytes: Buffer, start: number, end: number): RequestHead {
     const decoder = this.#decoder;
-    if (this.#knownAt !== decoder.changes) {
-      this.#known.clear();
-      this.#knownAt = decoder.changes;
+    if (this.#cacheVersion !== decoder.changes) {
+      this.#cache.clear();
+      this.#cacheVersion = decoder.changes;
     }
-    const isShort = end - begin <= knownBytesMax;
-    if (isShort && this.#known.size > 0) {
-      const known = this.#known.get(bytes.toString('latin1', begin, end));
-      if (known !== undefined) return known;
+    const isCacheable = end - start <= cachedBlockBytesMax;
+    if (isCacheable && this.#cache.size > 0) {
+      const cached = this.#cache.get(bytes.toString('latin1', start, end));
+      if (cached !== undefined) return cached;
     }
-    const head = new RequestHead(this.#fields(bytes, begin, end), this.#services);
-    if (isShort && this.#knownAt === decoder.changes && this.#known.size < knownMax) {
-      this.#known.set(bytes.toString('latin1', begin, end), head);
+    const head = new RequestHead(this.#decodeFields(bytes, start, end), this.#services);
+    if (
+      isCacheable &&
+      this.#cacheVersion === decoder.changes &&
+      this.#cache.size < cachedBlocksMax
+    ) {
+      this.#cache.set(bytes.toString('latin1', start, end), head);
     }
     return head;
   }
 
-  #fields(bytes: Buffer, begin: number, end: number): RequestHead['fields'] {
+  #decodeFields(bytes: Buffer, start: number, end: number): RequestHead['fields'] {
     try {
-      return this.#decoder.decode(bytes, begin, end);
+      return this.#decoder.decode(bytes, start, end);
     } catch (error) {
       if (!(error instanceof HpackError)) throw error;
       const code = error.isTooLarge ? http2Error.enhanceYourCalm : http2Error.compression;

@@ -12,9 +12,9 @@ export class HttpExchange extends Stream {
   readonly #host: StreamHost;
   readonly #head: RequestHead;
   readonly #handler: HttpHandler;
-  readonly #cancelling = new AbortController();
-  #parts: Buffer[] = [];
-  #hasAnswered = false;
+  readonly #abortController = new AbortController();
+  #bodyChunks: Buffer[] = [];
+  #hasResponded = false;
   #onDrained: (() => void) | undefined;
 
   constructor(
@@ -33,35 +33,35 @@ export class HttpExchange extends Stream {
   /** Does nothing, because the handler runs only when the request is complete. */
   begin(): void {}
 
-  received(bytes: Buffer, begin: number, end: number): void {
-    if (this.#hasAnswered) return;
-    this.#host.hold(this, this.heldBytes + end - begin);
+  received(bytes: Buffer, start: number, end: number): void {
+    if (this.#hasResponded) return;
+    this.#host.hold(this, this.heldBytes + end - start);
     // Copy the bytes, because a view would retain the socket's whole read buffer.
-    this.#parts.push(Buffer.from(bytes.subarray(begin, end)));
+    this.#bodyChunks.push(Buffer.from(bytes.subarray(start, end)));
     const { messageBytesMax = messageBytesMaxByDefault } = this.#host.options;
-    if (this.heldBytes > messageBytesMax * textFactor)
+    if (this.heldBytes > messageBytesMax * jsonSizeFactor)
       this.#send({ status: 413, headers: {}, body: noBody });
   }
 
   halfClosed(): void {
-    if (this.#hasAnswered) return;
+    if (this.#hasResponded) return;
     const { httpMethod, path, authority } = this.#head;
-    const body = Buffer.concat(this.#parts);
-    this.#parts = [];
-    void this.#answer({
+    const body = Buffer.concat(this.#bodyChunks);
+    this.#bodyChunks = [];
+    void this.#respond({
       method: httpMethod,
       path,
       authority: authority === '' ? (this.#head.get('host') ?? '') : authority,
       headers: this.#head,
       body,
       socket: this.#host.socket,
-      signal: this.#cancelling.signal,
+      signal: this.#abortController.signal,
     });
   }
 
   cancelled(): void {
-    this.#hasAnswered = true;
-    this.#cancelling.abort();
+    this.#hasResponded = true;
+    this.#abortController.abort();
     this.#onDrained?.();
   }
 
@@ -77,33 +77,33 @@ export class HttpExchange extends Stream {
   }
 
   /** Never rejects. */
-  async #answer(request: HttpRequest): Promise<void> {
+  async #respond(request: HttpRequest): Promise<void> {
     try {
-      const answer = await this.#handler(request);
-      if (this.#hasAnswered) return;
-      if (answer.body instanceof Uint8Array) this.#send({ ...answer, body: answer.body });
-      else await this.#stream(answer, answer.body);
+      const response = await this.#handler(request);
+      if (this.#hasResponded) return;
+      if (response.body instanceof Uint8Array) this.#send({ ...response, body: response.body });
+      else await this.#sendStreaming(response, response.body);
     } catch (error) {
-      if (this.#cancelling.signal.aborted) return;
+      if (this.#abortController.signal.aborted) return;
       this.#host.options.onError(error, request.path);
-      if (this.#hasAnswered) this.#host.reset(this, http2Error.internal);
+      if (this.#hasResponded) this.#host.reset(this, http2Error.internal);
       else this.#send({ status: 500, headers: {}, body: noBody });
     }
   }
 
-  #send(answer: HttpAnswer & { readonly body: Uint8Array }): void {
-    const { status, headers, body } = answer;
-    this.#sendHead(status, { 'content-length': String(body.length), ...headers });
+  #send(response: HttpAnswer & { readonly body: Uint8Array }): void {
+    const { status, headers, body } = response;
+    this.#sendHeaders(status, { 'content-length': String(body.length), ...headers });
     if (this.#head.httpMethod !== 'HEAD') this.#host.sender.data(this, body);
     this.#host.sender.end(this, endOfData);
   }
 
-  async #stream(answer: HttpAnswer, parts: AsyncIterable<Uint8Array>): Promise<void> {
+  async #sendStreaming(response: HttpAnswer, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { sender } = this.#host;
-    const { signal } = this.#cancelling;
-    this.#sendHead(answer.status, answer.headers);
-    for await (const part of parts) {
-      if (!signal.aborted && !sender.data(this, part)) {
+    const { signal } = this.#abortController;
+    this.#sendHeaders(response.status, response.headers);
+    for await (const chunk of chunks) {
+      if (!signal.aborted && !sender.data(this, chunk)) {
         await new Promise<void>((resolve) => (this.#onDrained = resolve));
       }
       if (signal.aborted) return;
@@ -111,13 +111,13 @@ export class HttpExchange extends Stream {
     sender.end(this, endOfData);
   }
 
-  #sendHead(status: number, headers: HttpAnswer['headers']): void {
-    this.#hasAnswered = true;
+  #sendHeaders(status: number, headers: HttpAnswer['headers']): void {
+    this.#hasResponded = true;
     const fields = [[':status', String(status)] as const, ...Object.entries(headers)];
     for (const frame of headerFrames(fields)) this.#host.sender.frame(frame, this.id);
   }
 }
 
 /** A message is larger in JSON than in protobuf. */
-const textFactor = 2;
+const jsonSizeFactor = 2;
 const noBody = Buffer.alloc(0);

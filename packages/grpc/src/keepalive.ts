@@ -12,17 +12,17 @@ type KeepaliveOptions = {
 
 export class Keepalive {
   readonly #options: KeepaliveOptions;
-  #heardAt: number;
+  #lastActivityAt: number;
   #timer: Timer;
 
   constructor(options: KeepaliveOptions) {
     this.#options = options;
-    this.#heardAt = options.clock.now();
-    this.#timer = this.#after(options.intervalMs, () => this.#check());
+    this.#lastActivityAt = options.clock.now();
+    this.#timer = this.#setTimer(options.intervalMs, () => this.#check());
   }
 
   heard(): void {
-    this.#heardAt = this.#options.clock.now();
+    this.#lastActivityAt = this.#options.clock.now();
   }
 
   close(): void {
@@ -30,21 +30,21 @@ export class Keepalive {
   }
 
   #check(): void {
-    const { clock, intervalMs, timeoutMs, ask, giveUp } = this.#options;
-    const askedAt = clock.now();
-    const leftMs = this.#heardAt + intervalMs - askedAt;
-    if (leftMs > 0) {
-      this.#timer = this.#after(leftMs, () => this.#check());
+    const { clock, intervalMs, timeoutMs, ask: sendPing, giveUp: onTimeout } = this.#options;
+    const now = clock.now();
+    const remainingMs = this.#lastActivityAt + intervalMs - now;
+    if (remainingMs > 0) {
+      this.#timer = this.#setTimer(remainingMs, () => this.#check());
       return;
     }
-    this.#timer = this.#after(timeoutMs, () => {
-      if (this.#heardAt < askedAt) giveUp();
+    this.#timer = this.#setTimer(timeoutMs, () => {
+      if (this.#lastActivityAt < now) onTimeout();
       else this.#check();
     });
-    ask();
+    sendPing();
   }
 
-  #after(delayMs: number, run: () => void): Timer {
-    return this.#options.clock.setTimer(delayMs, run, { background: true });
+  #setTimer(delayMs: number, callback: () => void): Timer {
+    return this.#options.clock.setTimer(delayMs, callback, { background: true });
   }
 }

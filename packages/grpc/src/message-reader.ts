@@ -9,7 +9,7 @@ export class MessageReader {
   readonly #bytesMax: number;
   readonly #isGzip: boolean;
   /** The incomplete message, including its prefix. Only the first `heldBytes` bytes are valid. */
-  #part = noBytes;
+  #buffer = noBytes;
   heldBytes = 0;
 
   /** With `isGzip`, messages may be compressed. */
@@ -22,36 +22,36 @@ export class MessageReader {
    * Passes each message that ends in these bytes to `onMessage`. Throws a `GrpcError` for an
    * invalid or oversized message.
    */
-  read(bytes: Buffer, begin: number, end: number, take: (message: Buffer) => void): void {
-    let at = begin;
+  read(bytes: Buffer, start: number, end: number, onMessage: (message: Buffer) => void): void {
+    let offset = start;
     if (this.heldBytes > 0) {
-      at += this.#hold(bytes, at, Math.min(end, at + prefixBytes - this.heldBytes));
+      offset += this.#append(bytes, offset, Math.min(end, offset + prefixBytes - this.heldBytes));
       if (this.heldBytes < prefixBytes) return;
-      const length = prefixBytes + this.#lengthAt(this.#part, 0);
-      at += this.#hold(bytes, at, Math.min(end, at + length - this.heldBytes));
+      const length = prefixBytes + this.#readPrefix(this.#buffer, 0);
+      offset += this.#append(bytes, offset, Math.min(end, offset + length - this.heldBytes));
       if (this.heldBytes < length) return;
-      const message = this.#messageIn(this.#part, 0, length);
-      this.#part = noBytes;
+      const message = this.#extractMessage(this.#buffer, 0, length);
+      this.#buffer = noBytes;
       this.heldBytes = 0;
-      take(message);
+      onMessage(message);
     }
-    while (at + prefixBytes <= end) {
-      const next = at + prefixBytes + this.#lengthAt(bytes, at);
+    while (offset + prefixBytes <= end) {
+      const next = offset + prefixBytes + this.#readPrefix(bytes, offset);
       if (next > end) break;
-      take(this.#messageIn(bytes, at, next));
-      at = next;
+      onMessage(this.#extractMessage(bytes, offset, next));
+      offset = next;
     }
-    this.#hold(bytes, at, end);
+    this.#append(bytes, offset, end);
   }
 
-  #messageIn(bytes: Buffer, begin: number, end: number): Buffer {
-    const message = bytes.subarray(begin + prefixBytes, end);
-    return bytes[begin] === 0 ? message : gunzip(message, this.#bytesMax);
+  #extractMessage(bytes: Buffer, start: number, end: number): Buffer {
+    const message = bytes.subarray(start + prefixBytes, end);
+    return bytes[start] === 0 ? message : gunzip(message, this.#bytesMax);
   }
 
-  #lengthAt(bytes: Buffer, at: number): number {
-    const length = bytes.readUInt32BE(at + 1);
-    if (bytes[at] !== 0 && !this.#isGzip) {
+  #readPrefix(bytes: Buffer, offset: number): number {
+    const length = bytes.readUInt32BE(offset + 1);
+    if (bytes[offset] !== 0 && !this.#isGzip) {
       const message = 'grpc: compressed flag set with identity or empty encoding';
       throw new GrpcError(grpcStatus.internal, message);
     }
@@ -63,16 +63,16 @@ export class MessageReader {
   }
 
   /** Copies the bytes, because a view would retain the socket's whole read buffer. Returns their number. */
-  #hold(bytes: Buffer, begin: number, end: number): number {
-    if (end <= begin) return 0;
-    const length = this.heldBytes + end - begin;
-    if (length > this.#part.length) {
+  #append(bytes: Buffer, start: number, end: number): number {
+    if (end <= start) return 0;
+    const length = this.heldBytes + end - start;
+    if (length > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(length * 2);
-      this.#part.copy(larger, 0, 0, this.heldBytes);
-      this.#part = larger;
+      this.#buffer.copy(larger, 0, 0, this.heldBytes);
+      this.#buffer = larger;
     }
-    bytes.copy(this.#part, this.heldBytes, begin, end);
+    bytes.copy(this.#buffer, this.heldBytes, start, end);
     this.heldBytes = length;
-    return end - begin;
+    return end - start;
   }
 }

@@ -3,44 +3,44 @@ import { gunzipSync } from 'node:zlib';
 
 const prefixBytes = 5;
 
-type Unpack = (message: Buffer) => Buffer | undefined;
+type Decompress = (message: Buffer) => Buffer | undefined;
 
 /** Splits data into messages, regardless of frame boundaries. */
 export class Messages {
-  readonly #unpack: Unpack;
-  #held: Buffer[] = [];
-  #heldBytes = 0;
+  readonly #decompress: Decompress;
+  #chunks: Buffer[] = [];
+  #bufferedBytes = 0;
 
   /** `decompress` decodes a compressed message. If it returns undefined, the message is skipped. */
-  constructor(unpack: Unpack = (message) => gunzipSync(message)) {
-    this.#unpack = unpack;
+  constructor(decompress: Decompress = (message) => gunzipSync(message)) {
+    this.#decompress = decompress;
   }
 
   /** Returns the messages that end in this chunk. */
-  read(piece: Buffer): readonly Buffer[] {
-    this.#held.push(piece);
-    this.#heldBytes += piece.length;
+  read(chunk: Buffer): readonly Buffer[] {
+    this.#chunks.push(chunk);
+    this.#bufferedBytes += chunk.length;
     const messages: Buffer[] = [];
-    while (this.#heldBytes >= prefixBytes) {
-      const first = this.#first(prefixBytes);
+    while (this.#bufferedBytes >= prefixBytes) {
+      const first = this.#firstChunk(prefixBytes);
       const end = prefixBytes + first.readUInt32BE(1);
-      if (this.#heldBytes < end) break;
-      const bytes = this.#first(end);
+      if (this.#bufferedBytes < end) break;
+      const bytes = this.#firstChunk(end);
       const message = bytes.subarray(prefixBytes, end);
-      const whole = bytes[0] === 0 ? message : this.#unpack(message);
-      if (whole !== undefined) messages.push(whole);
-      this.#heldBytes -= end;
-      this.#held = this.#heldBytes === 0 ? [] : [bytes.subarray(end)];
+      const decoded = bytes[0] === 0 ? message : this.#decompress(message);
+      if (decoded !== undefined) messages.push(decoded);
+      this.#bufferedBytes -= end;
+      this.#chunks = this.#bufferedBytes === 0 ? [] : [bytes.subarray(end)];
     }
     return messages;
   }
 
   /** Returns the first buffered chunk, after merging all chunks if it is shorter than `length`. */
-  #first(length: number): Buffer {
-    let [first = Buffer.alloc(0)] = this.#held;
+  #firstChunk(length: number): Buffer {
+    let [first = Buffer.alloc(0)] = this.#chunks;
     if (first.length < length) {
-      first = Buffer.concat(this.#held);
-      this.#held = [first];
+      first = Buffer.concat(this.#chunks);
+      this.#chunks = [first];
     }
     return first;
   }

@@ -62,10 +62,10 @@ export interface StreamCall extends Call {
  * `request` is a view of the socket's read buffer, so copy anything that is kept for long.
  */
 export type UnaryMethod = {
-  readonly unary: (request: Buffer, call: Call) => Answer | Promise<Answer>;
+  readonly unary: (request: Buffer, call: Call) => UnaryResponse | Promise<UnaryResponse>;
 };
 
-type Answer = Uint8Array | LongMessage;
+type UnaryResponse = Uint8Array | LongMessage;
 
 /** A method that streams, in one direction or both. */
 export type StreamMethod = { readonly stream: (call: StreamCall) => void };

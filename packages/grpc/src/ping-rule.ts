@@ -8,7 +8,7 @@ const idleIntervalMs = 2 * 60 * 60 * 1_000;
 
 export class PingRule {
   readonly #intervalMs: number;
-  #lastAt = -Infinity;
+  #lastPingAt = -Infinity;
   #strikes = 0;
 
   constructor(intervalMs: number) {
@@ -19,11 +19,11 @@ export class PingRule {
    * Records a ping, and returns false if there have been too many. `hasSentToStream` says whether
    * the server has sent on any stream since the previous ping.
    */
-  allows(now: number, hasAnswered: boolean, hasCalls: boolean): boolean {
-    const isEarly = now < this.#lastAt + (hasCalls ? this.#intervalMs : idleIntervalMs);
-    this.#lastAt = now;
-    if (hasAnswered) this.#strikes = 0;
-    else if (isEarly) this.#strikes += 1;
+  allows(now: number, hasSentToStream: boolean, hasCalls: boolean): boolean {
+    const isTooSoon = now < this.#lastPingAt + (hasCalls ? this.#intervalMs : idleIntervalMs);
+    this.#lastPingAt = now;
+    if (hasSentToStream) this.#strikes = 0;
+    else if (isTooSoon) this.#strikes += 1;
     return this.#strikes <= strikesMax;
   }
 }

@@ -4,7 +4,7 @@ import type { Metadata, Method, Services } from './methods.js';
 import { grpcStatus } from './status.js';
 
 /** The error with which a gRPC request is rejected based on its headers alone. */
-export type Refusal = {
+export type Rejection = {
   readonly httpStatus: number;
   readonly code: number;
   readonly message: string;
@@ -23,7 +23,7 @@ export class RequestHead implements Metadata {
   /** Whether messages may be gzip-compressed. */
   readonly isGzip: boolean;
   readonly method: Method | undefined;
-  readonly refusal: Refusal | undefined;
+  readonly refusal: Rejection | undefined;
 
   constructor(fields: readonly HeaderField[], services: Services) {
     let httpMethod = '';
@@ -33,40 +33,40 @@ export class RequestHead implements Metadata {
     let contentType = '';
     let timeout: string | undefined;
     let encoding = '';
-    let isSound = true;
-    let isBehindPseudo = false;
-    for (const { name, value, isSound: isSoundField } of fields) {
-      if (!isSoundField) isSound = false;
+    let isValid = true;
+    let hasRegularField = false;
+    for (const { name, value, isSound: isValidField } of fields) {
+      if (!isValidField) isValid = false;
       if (name.charCodeAt(0) === colon) {
-        if (isBehindPseudo) isSound = false;
+        if (hasRegularField) isValid = false;
         if (name === ':path' && path === '') path = value;
         else if (name === ':method' && httpMethod === '') httpMethod = value;
         else if (name === ':scheme' && scheme === '') scheme = value;
         else if (name === ':authority' && authority === '') authority = value;
-        else isSound = false;
+        else isValid = false;
         continue;
       }
-      isBehindPseudo = true;
+      hasRegularField = true;
       if (name === 'content-type') contentType = value;
       else if (name === 'grpc-timeout') timeout = value;
       else if (name === 'grpc-encoding') encoding = value;
-      else if (name === 'te' ? value !== 'trailers' : hopByHop.has(name)) isSound = false;
+      else if (name === 'te' ? value !== 'trailers' : forbiddenHeaders.has(name)) isValid = false;
     }
     this.fields = fields;
-    this.isSound = isSound && httpMethod !== '' && path !== '' && scheme !== '';
+    this.isSound = isValid && httpMethod !== '' && path !== '' && scheme !== '';
     this.httpMethod = httpMethod;
     this.path = path;
     this.authority = authority;
     this.contentType = contentType;
-    this.isGrpc = grpcContent.test(contentType);
-    this.timeoutMs = timeout === undefined ? undefined : readTimeout(timeout);
+    this.isGrpc = grpcContentTypePattern.test(contentType);
+    this.timeoutMs = timeout === undefined ? undefined : parseGrpcTimeout(timeout);
     this.isGzip = encoding === 'gzip';
     this.method = services.get(path);
-    this.refusal = this.isGrpc ? this.#refusal(services, timeout, encoding) : undefined;
+    this.refusal = this.isGrpc ? this.#checkGrpcRequest(services, timeout, encoding) : undefined;
   }
 
-  get(wanted: string): string | undefined {
-    return this.fields.find(({ name }) => name === wanted)?.value;
+  get(fieldName: string): string | undefined {
+    return this.fields.find(({ name }) => name === fieldName)?.value;
   }
 
   *[Symbol.iterator](): Iterator<readonly [name: string, value: string]> {
@@ -75,7 +75,11 @@ export class RequestHead implements Metadata {
     }
   }
 
-  #refusal(services: Services, timeout: string | undefined, encoding: string): Refusal | undefined {
+  #checkGrpcRequest(
+    services: Services,
+    timeout: string | undefined,
+    encoding: string,
+  ): Rejection | undefined {
     if (this.httpMethod !== 'POST') {
       const message = `Received a HEADERS frame with :method "${this.httpMethod}" which should be POST`;
       return { httpStatus: 405, code: grpcStatus.internal, message };
@@ -84,7 +88,8 @@ export class RequestHead implements Metadata {
       const message = `malformed grpc-timeout: "${timeout}"`;
       return { httpStatus: 400, code: grpcStatus.internal, message };
     }
-    const message = this.method === undefined ? unknownMethod(this.path, services) : undefined;
+    const message =
+      this.method === undefined ? unknownMethodMessage(this.path, services) : undefined;
     if (message !== undefined) return { httpStatus: 200, code: grpcStatus.unimplemented, message };
     if (['', 'identity', 'gzip'].includes(encoding)) return undefined;
     return {
@@ -97,14 +102,14 @@ export class RequestHead implements Metadata {
 
 const colon = 0x3a;
 /** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids. */
-const hopByHop = new Set([
+const forbiddenHeaders = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
   'transfer-encoding',
   'upgrade',
 ]);
-const grpcContent = /^application\/grpc(?:[+;][ -~]{0,100})?$/;
+const grpcContentTypePattern = /^application\/grpc(?:[+;][ -~]{0,100})?$/;
 const unitMs: Readonly<Record<string, number>> = {
   H: 3_600_000,
   M: 60_000,
@@ -114,19 +119,19 @@ const unitMs: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-function readTimeout(text: string): number | undefined {
+function parseGrpcTimeout(text: string): number | undefined {
   const unit = unitMs[text.slice(-1)];
   const digits = text.slice(0, -1);
   return unit === undefined || !/^\d{1,8}$/.test(digits) ? undefined : Number(digits) * unit;
 }
 
 /** Uses the same wording as Go's servers, because clients display it. */
-function unknownMethod(path: string, services: Services): string {
+function unknownMethodMessage(path: string, services: Services): string {
   const slash = path.lastIndexOf('/');
   if (slash <= 0) return `malformed method name: "${path}"`;
   const service = path.slice(1, slash);
-  for (const known of services.keys()) {
-    if (known.startsWith(`/${service}/`)) {
+  for (const methodPath of services.keys()) {
+    if (methodPath.startsWith(`/${service}/`)) {
       return `unknown method ${path.slice(slash + 1)} for service ${service}`;
     }
   }

@@ -18,12 +18,12 @@ import type { Stream } from './stream.js';
 /** Once a write is this large, further data is queued in the streams. */
 const writeBytesMax = 64 * 1024;
 /** The part of each write that is reserved for long messages. */
-const longShare = frameBytesMax;
+const longMessageReserveBytes = frameBytesMax;
 /** The smallest buffer that is allocated for a write. */
 const writeBytesMin = 256;
 /** The compressed flag and the length, with which every gRPC message starts. */
 const prefixBytes = 5;
-const tableBytesAtStart = 4_096;
+const defaultTableBytes = 4_096;
 const noBytes = Buffer.alloc(0);
 
 /**
@@ -31,19 +31,19 @@ const noBytes = Buffer.alloc(0);
  * buffers of this size makes the garbage collector scan the whole store, over and over during a
  * long range response.
  */
-let spare = noBytes;
+let spareBuffer = noBytes;
 
 /**
  * Senders that flush at the end of this event-loop iteration. One task flushes them all, because an
  * event may go to thousands of connections.
  */
-const planned: Sender[] = [];
+const scheduledSenders: Sender[] = [];
 /**
  * Senders that have more to write. They continue one at a time, each after pending input has been
  * handled. Otherwise a local client, which reads so fast that its socket is never full, would
  * starve all others.
  */
-const unfinished: Sender[] = [];
+const backloggedSenders: Sender[] = [];
 
 export class Sender {
   /** The connection's send window: how many bytes the peer accepts across all streams. */
@@ -52,23 +52,23 @@ export class Sender {
   streamFrames = 0;
   readonly #socket: Socket;
   /** The data for the next write. Only the first `#length` bytes are in use. */
-  #bytes = noBytes;
+  #buffer = noBytes;
   #length = 0;
   /** The size of the last write, which the next one often resembles. */
-  #usual = writeBytesMin;
+  #sizeHint = writeBytesMin;
   /** Whether the socket has yet to drain the last write. */
   #isFull = false;
   #isFlushing = false;
-  #isPlanned = false;
-  #isUnfinished = false;
+  #isScheduled = false;
+  #isBacklogged = false;
   /** Whether to end the socket after the next write. */
   #isEnding = false;
   /** Whether the next header block must start by setting the HPACK table size to 0. */
-  #dropsTable = false;
-  #hasDroppedTable = false;
+  #needsTableSizeUpdate = false;
+  #hasDisabledTable = false;
   /** Streams with data that is ready to send, in round-robin order. */
-  readonly #short = new Set<Stream>();
-  readonly #long = new Set<Stream>();
+  readonly #shortQueue = new Set<Stream>();
+  readonly #longQueue = new Set<Stream>();
   /** Streams that were told to wait, and must be notified when they can send again. */
   readonly #paused = new Set<Stream>();
 
@@ -87,28 +87,33 @@ export class Sender {
 
   /** Sends a complete frame on stream `id`. */
   frame(frame: Uint8Array, id: number): void {
-    if (this.#dropsTable && frame[3] === frameType.headers) {
-      this.#dropsTable = false;
-      this.frame(withoutTable(frame), id);
+    if (this.#needsTableSizeUpdate && frame[3] === frameType.headers) {
+      this.#needsTableSizeUpdate = false;
+      this.frame(prependTableSizeZero(frame), id);
       return;
     }
     this.streamFrames += 1;
-    const at = this.#reserve(frame.length);
-    this.#bytes.set(frame, at);
-    writeStreamId(this.#bytes, at, id);
+    const offset = this.#reserve(frame.length);
+    this.#buffer.set(frame, offset);
+    writeStreamId(this.#buffer, offset, id);
   }
 
   /** Sends a frame unchanged. */
   control(frame: Uint8Array): void {
-    const at = this.#reserve(frame.length);
-    this.#bytes.set(frame, at);
+    const offset = this.#reserve(frame.length);
+    this.#buffer.set(frame, offset);
   }
 
   /** Sends a complete unary response: `headers`, the message and `endFrame`. */
-  answer(stream: Stream, head: Buffer, message: Uint8Array | LongMessage, last: Buffer): void {
-    this.frame(head, stream.id);
-    this.#send(stream, message);
-    this.end(stream, last);
+  answer(
+    stream: Stream,
+    headers: Buffer,
+    message: Uint8Array | LongMessage,
+    endFrame: Buffer,
+  ): void {
+    this.frame(headers, stream.id);
+    this.#sendOrQueue(stream, message);
+    this.end(stream, endFrame);
   }
 
   /**
@@ -116,25 +121,25 @@ export class Sender {
    * when it can send the next one.
    */
   message(stream: Stream, message: Uint8Array | LongMessage): boolean {
-    this.#send(stream, message);
-    return this.#takesMore(stream);
+    this.#sendOrQueue(stream, message);
+    return this.#checkBackpressure(stream);
   }
 
   /** Like `sendMessage`, but for raw bytes without a gRPC prefix. */
   data(stream: Stream, data: Uint8Array): boolean {
     stream.wait(data);
     this.resume(stream);
-    return this.#takesMore(stream);
+    return this.#checkBackpressure(stream);
   }
 
   /** Ends a stream with `endFrame`, after its queued data. */
-  end(stream: Stream, last: Uint8Array): void {
+  end(stream: Stream, endFrame: Uint8Array): void {
     if (stream.waitingBytes > 0) {
-      stream.last = last;
+      stream.last = endFrame;
       return;
     }
     if (this.#paused.size > 0) this.#paused.delete(stream);
-    this.frame(last, stream.id);
+    this.frame(endFrame, stream.id);
     stream.sent();
   }
 
@@ -143,9 +148,9 @@ export class Sender {
    * must confirm the change. We never use the table, so setting its size to 0 once is enough.
    */
   followTableSize(bytesMax: number): void {
-    if (bytesMax >= tableBytesAtStart || this.#hasDroppedTable) return;
-    this.#hasDroppedTable = true;
-    this.#dropsTable = true;
+    if (bytesMax >= defaultTableBytes || this.#hasDisabledTable) return;
+    this.#hasDisabledTable = true;
+    this.#needsTableSizeUpdate = true;
   }
 
   /** Ends the socket after all frames that are ready. */
@@ -157,15 +162,15 @@ export class Sender {
   /** Schedules a stream that has new data or a larger window. */
   resume(stream: Stream): void {
     if (stream.waitingBytes === 0 || stream.window <= 0) return;
-    this.#line(stream);
+    this.#enqueueStream(stream);
     this.plan();
   }
 
   /** Drops a stream's queued data, and stops scheduling it. */
   forget(stream: Stream): void {
     stream.dropWaiting();
-    this.#short.delete(stream);
-    this.#long.delete(stream);
+    this.#shortQueue.delete(stream);
+    this.#longQueue.delete(stream);
     this.#paused.delete(stream);
   }
 
@@ -174,45 +179,45 @@ export class Sender {
    * then shares one write.
    */
   plan(): void {
-    if (this.#isPlanned || this.#isFlushing) return;
-    this.#isPlanned = true;
+    if (this.#isScheduled || this.#isFlushing) return;
+    this.#isScheduled = true;
     // Going through a microtask and then `nextTick` lets already settled promises run first.
-    if (planned.push(this) === 1) queueMicrotask(() => process.nextTick(flushPlanned));
+    if (scheduledSenders.push(this) === 1) queueMicrotask(() => process.nextTick(flushScheduled));
   }
 
   /** Buffers all frames until the next `flush`, which the caller must make. */
   hold(): void {
-    this.#isPlanned = true;
+    this.#isScheduled = true;
   }
 
   /** Writes as much as the socket accepts now. */
   flush(): void {
-    this.#isPlanned = false;
+    this.#isScheduled = false;
     if (this.#isFull || this.#isFlushing) return;
     this.#isFlushing = true;
-    this.#fill(this.#short, writeBytesMax - longShare);
-    this.#fill(this.#long, writeBytesMax);
-    this.#fill(this.#short, writeBytesMax);
-    this.#wake();
+    this.#fill(this.#shortQueue, writeBytesMax - longMessageReserveBytes);
+    this.#fill(this.#longQueue, writeBytesMax);
+    this.#fill(this.#shortQueue, writeBytesMax);
+    this.#notifyDrained();
     this.#isFlushing = false;
     const length = this.#length;
     if (length > 0) this.#write();
     // The socket's 'drain' event triggers the next flush.
     if (this.#needsDrain()) return;
     if (this.#isEnding) this.#socket.end();
-    else if (length >= writeBytesMax || this.#hasReady()) this.#goOnLater();
+    else if (length >= writeBytesMax || this.#hasSendableData()) this.#continueLater();
   }
 
   /** Continues a backlogged sender. */
   goOn(): void {
-    this.#isUnfinished = false;
+    this.#isBacklogged = false;
     this.flush();
   }
 
-  #goOnLater(): void {
-    if (this.#isUnfinished) return;
-    this.#isUnfinished = true;
-    if (unfinished.push(this) === 1) setImmediate(goOnWithOne);
+  #continueLater(): void {
+    if (this.#isBacklogged) return;
+    this.#isBacklogged = true;
+    if (backloggedSenders.push(this) === 1) setImmediate(flushNextBacklogged);
   }
 
   #needsDrain(): boolean {
@@ -220,36 +225,36 @@ export class Sender {
   }
 
   /** Whether any stream has data that flow control allows to be sent. */
-  #hasReady(): boolean {
-    return this.window > 0 && this.#short.size + this.#long.size > 0;
+  #hasSendableData(): boolean {
+    return this.window > 0 && this.#shortQueue.size + this.#longQueue.size > 0;
   }
 
   #write(): void {
     const length = this.#length;
-    const bytes = this.#bytes;
-    this.#bytes = noBytes;
+    const bytes = this.#buffer;
+    this.#buffer = noBytes;
     this.#length = 0;
-    this.#usual = Math.max(writeBytesMin, length);
+    this.#sizeHint = Math.max(writeBytesMin, length);
     if (!this.#socket.writable) return;
     this.#isFull = !this.#socket.write(bytes.subarray(0, length));
-    if (length >= writeBytesMax && this.#socket.writableLength === 0) spare = bytes;
+    if (length >= writeBytesMax && this.#socket.writableLength === 0) spareBuffer = bytes;
   }
 
-  #send(stream: Stream, message: Uint8Array | LongMessage): void {
-    if (message instanceof Uint8Array && this.#takesNow(stream, prefixBytes + message.length)) {
-      this.#message(stream, message);
+  #sendOrQueue(stream: Stream, message: Uint8Array | LongMessage): void {
+    if (message instanceof Uint8Array && this.#canSendNow(stream, prefixBytes + message.length)) {
+      this.#appendMessage(stream, message);
     } else {
-      this.#wait(stream, message);
+      this.#queueMessage(stream, message);
     }
   }
 
-  #message(stream: Stream, message: Uint8Array): void {
-    const at = this.#reserveData(stream, prefixBytes + message.length);
-    writePrefix(this.#bytes, at, message.length);
-    this.#bytes.set(message, at + prefixBytes);
+  #appendMessage(stream: Stream, message: Uint8Array): void {
+    const offset = this.#reserveData(stream, prefixBytes + message.length);
+    writePrefix(this.#buffer, offset, message.length);
+    this.#buffer.set(message, offset + prefixBytes);
   }
 
-  #wait(stream: Stream, message: Uint8Array | LongMessage): void {
+  #queueMessage(stream: Stream, message: Uint8Array | LongMessage): void {
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, message.length);
     stream.wait(prefix);
@@ -258,7 +263,7 @@ export class Sender {
     this.resume(stream);
   }
 
-  #takesNow(stream: Stream, length: number): boolean {
+  #canSendNow(stream: Stream, length: number): boolean {
     return (
       stream.waitingBytes === 0 &&
       length <= frameBytesMax &&
@@ -268,25 +273,30 @@ export class Sender {
     );
   }
 
-  #takesMore(stream: Stream): boolean {
+  #checkBackpressure(stream: Stream): boolean {
     if (stream.waitingBytes === 0 && !this.#isFull && this.#length < writeBytesMax) return true;
     this.#paused.add(stream);
     return false;
   }
 
   /** Takes frames from the streams in round-robin order until the write reaches `lengthMax` bytes. */
-  #fill(streams: Set<Stream>, until: number): void {
+  #fill(streams: Set<Stream>, lengthMax: number): void {
     for (const stream of streams) {
-      if (this.#length >= until || this.window <= 0) return;
+      if (this.#length >= lengthMax || this.window <= 0) return;
       // A stream that is added to the set again goes to its end, and is visited again by this loop.
       streams.delete(stream);
-      const room = Math.min(stream.waitingBytes, stream.window, this.window, frameBytesMax);
-      const length = room <= 0 ? 0 : stream.make(room);
+      const sendableBytes = Math.min(
+        stream.waitingBytes,
+        stream.window,
+        this.window,
+        frameBytesMax,
+      );
+      const length = sendableBytes <= 0 ? 0 : stream.make(sendableBytes);
       if (length === 0) continue;
-      const at = this.#reserveData(stream, length);
-      stream.take(length, this.#bytes, at);
+      const offset = this.#reserveData(stream, length);
+      stream.take(length, this.#buffer, offset);
       if (stream.waitingBytes > 0) {
-        if (stream.window > 0) this.#line(stream);
+        if (stream.window > 0) this.#enqueueStream(stream);
       } else if (stream.last !== undefined) {
         this.#paused.delete(stream);
         this.frame(stream.last, stream.id);
@@ -296,17 +306,17 @@ export class Sender {
   }
 
   /** Appends a stream to the short or the long queue. */
-  #line(stream: Stream): void {
+  #enqueueStream(stream: Stream): void {
     if (stream.waitingBytes <= frameBytesMax) {
-      this.#long.delete(stream);
-      this.#short.add(stream);
+      this.#longQueue.delete(stream);
+      this.#shortQueue.add(stream);
     } else {
-      this.#short.delete(stream);
-      this.#long.add(stream);
+      this.#shortQueue.delete(stream);
+      this.#longQueue.add(stream);
     }
   }
 
-  #wake(): void {
+  #notifyDrained(): void {
     for (const stream of this.#paused) {
       if (this.#length >= writeBytesMax) return;
       if (stream.waitingBytes > 0) continue;
@@ -320,41 +330,41 @@ export class Sender {
     stream.window -= length;
     this.window -= length;
     this.streamFrames += 1;
-    const at = this.#reserve(frameHeadBytes + length);
-    writeFrameHead(this.#bytes, at, length, frameType.data, 0, stream.id);
-    return at + frameHeadBytes;
+    const offset = this.#reserve(frameHeadBytes + length);
+    writeFrameHead(this.#buffer, offset, length, frameType.data, 0, stream.id);
+    return offset + frameHeadBytes;
   }
 
   #reserve(length: number): number {
-    const at = this.#length;
-    const end = at + length;
-    if (at === 0) {
-      this.#bytes = this.#newBytes(Math.max(this.#usual, length));
+    const offset = this.#length;
+    const end = offset + length;
+    if (offset === 0) {
+      this.#buffer = this.#allocateBuffer(Math.max(this.#sizeHint, length));
       this.plan();
-    } else if (end > this.#bytes.length) {
+    } else if (end > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(end * 2);
-      this.#bytes.copy(larger, 0, 0, at);
-      this.#bytes = larger;
+      this.#buffer.copy(larger, 0, 0, offset);
+      this.#buffer = larger;
     }
     this.#length = end;
-    return at;
+    return offset;
   }
 
-  #newBytes(length: number): typeof noBytes {
-    if (length < writeBytesMax || spare.length < length) return Buffer.allocUnsafe(length);
-    const bytes = spare;
-    spare = noBytes;
+  #allocateBuffer(length: number): typeof noBytes {
+    if (length < writeBytesMax || spareBuffer.length < length) return Buffer.allocUnsafe(length);
+    const bytes = spareBuffer;
+    spareBuffer = noBytes;
     return bytes;
   }
 }
 
-function flushPlanned(): void {
-  for (const sender of planned.splice(0)) sender.flush();
+function flushScheduled(): void {
+  for (const sender of scheduledSenders.splice(0)) sender.flush();
 }
 
-function goOnWithOne(): void {
-  const sender = unfinished.shift();
-  if (unfinished.length > 0) setImmediate(goOnWithOne);
+function flushNextBacklogged(): void {
+  const sender = backloggedSenders.shift();
+  if (backloggedSenders.length > 0) setImmediate(flushNextBacklogged);
   sender?.goOn();
 }
 
@@ -362,15 +372,15 @@ function goOnWithOne(): void {
 export const endOfData = Buffer.from([0, 0, 0, frameType.data, frameFlag.endStream, 0, 0, 0, 0]);
 
 /** Prepends a table size update of 0 to a HEADERS frame. */
-function withoutTable(frame: Uint8Array): Buffer {
+function prependTableSizeZero(frame: Uint8Array): Buffer {
   const block = Buffer.concat([Buffer.of(0x20), frame.subarray(frameHeadBytes)]);
   return frameOf(frameType.headers, frame[4] ?? 0, 0, block);
 }
 
-function writePrefix(bytes: Buffer, at: number, length: number): void {
-  bytes[at] = 0;
-  bytes[at + 1] = length >>> 24;
-  bytes[at + 2] = length >>> 16;
-  bytes[at + 3] = length >>> 8;
-  bytes[at + 4] = length;
+function writePrefix(bytes: Buffer, offset: number, length: number): void {
+  bytes[offset] = 0;
+  bytes[offset + 1] = length >>> 24;
+  bytes[offset + 2] = length >>> 16;
+  bytes[offset + 3] = length >>> 8;
+  bytes[offset + 4] = length;
 }

@@ -7,6 +7,6 @@ const sentBytesMax = 2 ** 31 - 1;
 export function refusalOfLength(length: number): GrpcError | undefined {
   if (length <= sentBytesMax) return undefined;
   const sizes = `(${length} vs. ${sentBytesMax})`;
-  const words = `grpc: trying to send message larger than max ${sizes}`;
-  return new GrpcError(grpcStatus.resourceExhausted, words);
+  const message = `grpc: trying to send message larger than max ${sizes}`;
+  return new GrpcError(grpcStatus.resourceExhausted, message);
 }

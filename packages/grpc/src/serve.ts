@@ -5,8 +5,8 @@ import { Connection } from './connection.js';
 import { Keepalive } from './keepalive.js';
 import type { GrpcConnection, GrpcOptions } from './options.js';
 
-const keepaliveIntervalMsByDefault = 2 * 60 * 60 * 1_000;
-const keepaliveTimeoutMsByDefault = 20_000;
+const defaultKeepaliveIntervalMs = 2 * 60 * 60 * 1_000;
+const defaultKeepaliveTimeoutMs = 20_000;
 
 /**
  * Serves HTTP/2 on a plain or TLS socket. `firstBytes` is what another reader has already read from
@@ -17,23 +17,23 @@ export function serveGrpc(
   firstBytes: Buffer,
   options: GrpcOptions,
 ): GrpcConnection {
-  const { clock, keepaliveTimeoutMs: timeoutMs = keepaliveTimeoutMsByDefault } = options;
-  let lingering: Timer | undefined;
+  const { clock, keepaliveTimeoutMs: timeoutMs = defaultKeepaliveTimeoutMs } = options;
+  let lingerTimer: Timer | undefined;
   const connection = new Connection(socket, options, () => {
     // Give the client time to read the final frames, which closing the socket immediately could
     // discard.
-    lingering = clock.setTimer(timeoutMs, () => socket.destroy(), { background: true });
+    lingerTimer = clock.setTimer(timeoutMs, () => socket.destroy(), { background: true });
   });
   const keepalive = new Keepalive({
     clock,
-    intervalMs: options.keepaliveIntervalMs ?? keepaliveIntervalMsByDefault,
+    intervalMs: options.keepaliveIntervalMs ?? defaultKeepaliveIntervalMs,
     timeoutMs,
     ask: () => connection.ping(),
     giveUp: () => socket.destroy(),
   });
   const closed = new Promise<void>((resolve) => {
     const onClose = (): void => {
-      lingering?.cancel();
+      lingerTimer?.cancel();
       keepalive.close();
       connection.close();
       resolve();

@@ -2,9 +2,9 @@
 import type { LongMessage } from './methods.js';
 
 /** The part of a `LongMessage` that has not been generated yet. */
-type Unmade = { readonly next: () => Uint8Array; bytes: number; hasBegun: boolean };
+type PendingMessage = { readonly next: () => Uint8Array; bytes: number; hasBegun: boolean };
 
-const nothing: (Uint8Array | Unmade)[] = [];
+const emptyQueue: (Uint8Array | PendingMessage)[] = [];
 
 /** `Connection` passes incoming events to a stream, and `Sender` turns the stream's queued data into frames. */
 export abstract class Stream {
@@ -27,9 +27,9 @@ export abstract class Stream {
   /** The frame that ends the stream after all queued data. */
   last: Uint8Array | undefined;
   /** Starts as a shared empty array, because every call creates a stream and few ever queue data. */
-  #waiting = nothing;
+  #queue = emptyQueue;
   #offset = 0;
-  #unmadeBytes = 0;
+  #ungeneratedBytes = 0;
 
   constructor(id: number, window: number, deadline?: number) {
     this.id = id;
@@ -41,7 +41,7 @@ export abstract class Stream {
   abstract begin(): void;
 
   /** Called with incoming data, which is `bytes` from `start` to `end`. */
-  abstract received(bytes: Buffer, begin: number, end: number): void;
+  abstract received(bytes: Buffer, start: number, end: number): void;
 
   /** Called when the client has finished sending. */
   abstract halfClosed(): void;
@@ -60,16 +60,16 @@ export abstract class Stream {
 
   /** The part of `queuedBytes` that is in memory. */
   get madeBytes(): number {
-    return this.waitingBytes - this.#unmadeBytes;
+    return this.waitingBytes - this.#ungeneratedBytes;
   }
 
   wait(bytes: Uint8Array): void {
-    this.#line(bytes, bytes.length);
+    this.#push(bytes, bytes.length);
   }
 
   waitFor({ length, next }: LongMessage): void {
-    this.#line({ next, bytes: length, hasBegun: false }, length);
-    this.#unmadeBytes += length;
+    this.#push({ next, bytes: length, hasBegun: false }, length);
+    this.#ungeneratedBytes += length;
   }
 
   /**
@@ -77,17 +77,17 @@ export abstract class Stream {
    * generating fails, calls `handleGenerateError` and returns 0.
    */
   make(length: number): number {
-    if (this.#unmadeBytes === 0) return length;
-    let made = -this.#offset;
+    if (this.#ungeneratedBytes === 0) return length;
+    let availableBytes = -this.#offset;
     try {
-      for (let at = 0; made < length; at++) {
-        const part = this.#waiting[at];
-        if (part === undefined) break;
+      for (let index = 0; availableBytes < length; index++) {
+        const item = this.#queue[index];
+        if (item === undefined) break;
         // The preceding bytes came from this same message, and its next call may overwrite them.
-        if (at > 0 && !(part instanceof Uint8Array) && part.hasBegun) break;
-        made += this.#makeAt(at, part);
+        if (index > 0 && !(item instanceof Uint8Array) && item.hasBegun) break;
+        availableBytes += this.#generateAt(index, item);
       }
-      return Math.min(made, length);
+      return Math.min(availableBytes, length);
     } catch (error) {
       this.broken(error);
       return 0;
@@ -95,53 +95,53 @@ export abstract class Stream {
   }
 
   /** Moves the next `length` bytes, which must have been generated, to `target`. */
-  take(length: number, target: Buffer, at: number): void {
+  take(length: number, target: Buffer, offset: number): void {
     this.waitingBytes -= length;
-    const end = at + length;
-    let to = at;
-    let done = 0;
-    while (to < end) {
-      const bytes = this.#waiting[done] as Uint8Array;
-      const part = bytes.subarray(this.#offset, this.#offset + end - to);
-      target.set(part, to);
-      to += part.length;
-      this.#offset += part.length;
+    const end = offset + length;
+    let position = offset;
+    let consumedCount = 0;
+    while (position < end) {
+      const bytes = this.#queue[consumedCount] as Uint8Array;
+      const slice = bytes.subarray(this.#offset, this.#offset + end - position);
+      target.set(slice, position);
+      position += slice.length;
+      this.#offset += slice.length;
       if (this.#offset === bytes.length) {
         this.#offset = 0;
-        done += 1;
+        consumedCount += 1;
       }
     }
-    if (done > 0) this.#waiting.splice(0, done);
+    if (consumedCount > 0) this.#queue.splice(0, consumedCount);
   }
 
   dropWaiting(): void {
-    this.#waiting = nothing;
+    this.#queue = emptyQueue;
     this.#offset = 0;
-    this.#unmadeBytes = 0;
+    this.#ungeneratedBytes = 0;
     this.waitingBytes = 0;
     this.last = undefined;
   }
 
-  #line(part: Uint8Array | Unmade, length: number): void {
+  #push(item: Uint8Array | PendingMessage, length: number): void {
     if (length === 0) return;
-    if (this.#waiting === nothing) this.#waiting = [];
-    this.#waiting.push(part);
+    if (this.#queue === emptyQueue) this.#queue = [];
+    this.#queue.push(item);
     this.waitingBytes += length;
   }
 
   /** Returns the length of the bytes at `index` in the queue, generating them first if necessary. */
-  #makeAt(at: number, part: Uint8Array | Unmade): number {
-    if (part instanceof Uint8Array) return part.length;
-    const bytes = part.next();
-    if (bytes.length === 0 || bytes.length > part.bytes) {
+  #generateAt(index: number, item: Uint8Array | PendingMessage): number {
+    if (item instanceof Uint8Array) return item.length;
+    const bytes = item.next();
+    if (bytes.length === 0 || bytes.length > item.bytes) {
       throw new Error(
-        `A long message produced ${bytes.length} bytes where ${part.bytes} were left.`,
+        `A long message produced ${bytes.length} bytes where ${item.bytes} were left.`,
       );
     }
-    part.hasBegun = true;
-    part.bytes -= bytes.length;
-    this.#unmadeBytes -= bytes.length;
-    this.#waiting.splice(at, part.bytes === 0 ? 1 : 0, bytes);
+    item.hasBegun = true;
+    item.bytes -= bytes.length;
+    this.#ungeneratedBytes -= bytes.length;
+    this.#queue.splice(index, item.bytes === 0 ? 1 : 0, bytes);
     return bytes.length;
   }
 }

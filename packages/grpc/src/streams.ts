@@ -21,7 +21,7 @@ import type { Sender } from './sender.js';
 import type { StreamHost } from './stream-host.js';
 import type { Stream } from './stream.js';
 
-const streamsMaxByDefault = 16_384;
+const defaultStreamsMax = 16_384;
 /** The receive windows: how much a client may send before a WINDOW_UPDATE, per stream and per connection. */
 export const streamWindow = 1024 * 1024;
 export const connectionWindow = 16 * 1024 * 1024;
@@ -42,11 +42,11 @@ export class Streams implements StreamHost {
   readonly #deadlines: Deadlines;
   readonly #streams = new Map<number, Stream>();
   /** Calls with a deadline that arrived in the current batch of input. Most finish before they need a timer. */
-  readonly #timed: GrpcCall[] = [];
-  #turnTime: number | undefined;
+  readonly #newTimedCalls: GrpcCall[] = [];
+  #batchTime: number | undefined;
   /** The send window of a new stream. */
-  #window = windowAtStart;
-  #unreportedBytes = 0;
+  #initialWindow = windowAtStart;
+  #unackedBytes = 0;
   #heldBytes = 0;
 
   /** `onEnd` is called whenever a stream ends. */
@@ -60,7 +60,7 @@ export class Streams implements StreamHost {
     this.socket = socket;
     this.sender = sender;
     this.options = options;
-    this.countMax = options.streamsMax ?? streamsMaxByDefault;
+    this.countMax = options.streamsMax ?? defaultStreamsMax;
     this.#guard = guard;
     this.#onEnd = onEnd;
     this.#deadlines = new Deadlines(options.clock);
@@ -75,11 +75,11 @@ export class Streams implements StreamHost {
     this.lastId = id;
     if (id > this.lastIdMax) return;
     if (this.#streams.size >= this.countMax || this.#heldBytes > heldBytesMax) {
-      this.#refuse(id, http2Error.refusedStream);
+      this.#rejectStream(id, http2Error.refusedStream);
     } else if (!head.isSound || (!head.isGrpc && this.options.http === undefined)) {
-      this.#refuse(id, http2Error.protocol);
+      this.#rejectStream(id, http2Error.protocol);
     } else {
-      const stream = this.#streamFor(id, head);
+      const stream = this.#createStream(id, head);
       this.#streams.set(id, stream);
       stream.isHalfClosed = endsStream;
       stream.begin();
@@ -96,18 +96,18 @@ export class Streams implements StreamHost {
     else this.reset(stream, http2Error.protocol);
   }
 
-  data(flags: number, id: number, bytes: Buffer, begin: number, end: number): void {
-    const length = end - begin;
-    this.#unreportedBytes += length;
-    if (this.#unreportedBytes > connectionWindow) {
+  data(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
+    const length = end - start;
+    this.#unackedBytes += length;
+    if (this.#unackedBytes > connectionWindow) {
       throw new ConnectionError(
         http2Error.flowControl,
         "the connection's flow-control window was exceeded",
       );
     }
-    if (this.#unreportedBytes >= connectionWindow / 2) {
-      this.#send(numberFrame(frameType.windowUpdate, 0, this.#unreportedBytes));
-      this.#unreportedBytes = 0;
+    if (this.#unackedBytes >= connectionWindow / 2) {
+      this.#send(numberFrame(frameType.windowUpdate, 0, this.#unackedBytes));
+      this.#unackedBytes = 0;
     }
     const stream = this.#streams.get(id);
     if (stream === undefined || stream.isHalfClosed) {
@@ -116,7 +116,7 @@ export class Streams implements StreamHost {
       return;
     }
     const endsStream = (flags & frameFlag.endStream) !== 0;
-    const data = withoutPadding(flags, bytes, begin, end);
+    const data = withoutPadding(flags, bytes, start, end);
     stream.unreportedBytes += length;
     if (stream.unreportedBytes > streamWindow) {
       this.reset(stream, http2Error.flowControl);
@@ -131,12 +131,12 @@ export class Streams implements StreamHost {
   }
 
   /** Extends a stream's send window. */
-  widen(id: number, more: number): void {
+  widen(id: number, increment: number): void {
     if (id > this.lastId) throw protocolError('WINDOW_UPDATE without a stream');
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
-    stream.window += more;
-    if (more === 0) this.reset(stream, http2Error.protocol);
+    stream.window += increment;
+    if (increment === 0) this.reset(stream, http2Error.protocol);
     else if (stream.window > windowMax) this.reset(stream, http2Error.flowControl);
     else this.sender.resume(stream);
   }
@@ -152,11 +152,11 @@ export class Streams implements StreamHost {
 
   /** Applies a new initial window size. The windows of open streams change by the same difference. */
   changeWindow(window: number): void {
-    const more = window - this.#window;
-    if (more === 0) return;
-    this.#window = window;
+    const delta = window - this.#initialWindow;
+    if (delta === 0) return;
+    this.#initialWindow = window;
     for (const stream of this.#streams.values()) {
-      stream.window += more;
+      stream.window += delta;
       this.sender.resume(stream);
     }
   }
@@ -194,12 +194,12 @@ export class Streams implements StreamHost {
 
   /** Called after a batch of input has been processed. Starts tracking the deadlines of unfinished calls. */
   endTurn(): void {
-    this.#turnTime = undefined;
-    if (this.#timed.length === 0) return;
-    for (const call of this.#timed) {
+    this.#batchTime = undefined;
+    if (this.#newTimedCalls.length === 0) return;
+    for (const call of this.#newTimedCalls) {
       if (!call.isOver || call.waitingBytes > 0) this.#deadlines.add(call);
     }
-    this.#timed.length = 0;
+    this.#newTimedCalls.length = 0;
   }
 
   /** Cancels all streams, because the connection has closed. */
@@ -213,25 +213,25 @@ export class Streams implements StreamHost {
     }
   }
 
-  #streamFor(id: number, head: RequestHead): Stream {
+  #createStream(id: number, head: RequestHead): Stream {
     const { http } = this.options;
     if (!head.isGrpc && http !== undefined) {
-      return new HttpExchange(id, this.#window, this, head, http);
+      return new HttpExchange(id, this.#initialWindow, this, head, http);
     }
-    const call = new GrpcCall(id, this.#window, this, head, this.#deadline(head));
-    if (call.deadline !== undefined) this.#timed.push(call);
+    const call = new GrpcCall(id, this.#initialWindow, this, head, this.#computeDeadline(head));
+    if (call.deadline !== undefined) this.#newTimedCalls.push(call);
     return call;
   }
 
-  #refuse(id: number, code: number): void {
+  #rejectStream(id: number, code: number): void {
     this.#guard.count('refused calls');
     this.#send(numberFrame(frameType.reset, id, code));
   }
 
-  #deadline({ timeoutMs }: RequestHead): number | undefined {
+  #computeDeadline({ timeoutMs }: RequestHead): number | undefined {
     if (timeoutMs === undefined) return undefined;
-    this.#turnTime ??= this.options.clock.now();
-    return this.#turnTime + timeoutMs;
+    this.#batchTime ??= this.options.clock.now();
+    return this.#batchTime + timeoutMs;
   }
 
   #drop(stream: Stream): void {

@@ -34,7 +34,7 @@ it('sends a unary response as exactly these three frames', async () => {
 
 it('parses frames regardless of packet boundaries', async () => {
   await using server = await startServer(methods);
-  const whole = Buffer.concat([
+  const allBytes = Buffer.concat([
     clientPreface,
     frameOf(frameType.settings, 0, 0, noBytes),
     requestHead(1, '/s.S/Echo'),
@@ -45,14 +45,14 @@ it('parses frames regardless of packet boundaries', async () => {
   ]);
 
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(whole.length), { maxLength: 8 }), async (places) => {
+    fc.asyncProperty(fc.array(fc.nat(allBytes.length), { maxLength: 8 }), async (cutOffsets) => {
       const socket = connect(server.port, '127.0.0.1');
       await once(socket, 'connect');
       using client = new RawClient(socket);
       socket.setNoDelay(true);
       let from = 0;
-      for (const to of [...places.sort((a, b) => a - b), whole.length]) {
-        client.send(whole.subarray(from, to));
+      for (const to of [...cutOffsets.sort((a, b) => a - b), allBytes.length]) {
+        client.send(allBytes.subarray(from, to));
         from = to;
         // The server runs in this process, so yield to let it read each chunk separately.
         await new Promise((resolve) => setImmediate(resolve));
@@ -103,25 +103,25 @@ it('confirms a header table size of 0 in the first header block only', async () 
 });
 
 describe('connection errors', () => {
-  const settings = (hex: string): Buffer =>
+  const settingsFromHex = (hex: string): Buffer =>
     frameOf(frameType.settings, 0, 0, Buffer.from(hex, 'hex'));
-  const head = requestHead(1, '/s.S/Echo');
-  const openHead = frameOf(frameType.headers, 0, 1, head.subarray(9));
+  const headers = requestHead(1, '/s.S/Echo');
+  const unfinishedHeaders = frameOf(frameType.headers, 0, 1, headers.subarray(9));
 
   it.each([
     ['DATA on an unopened stream', 1, [data(1, noBytes)]],
     ['a stream with an even id', 1, [requestHead(2, '/s.S/Echo')]],
     ['a frame above 16 KiB', 6, [data(1, Buffer.alloc(16_385))]],
-    ['more padding than payload', 1, [head, frameOf(frameType.data, 8, 1, Buffer.of(9, 0))]],
+    ['more padding than payload', 1, [headers, frameOf(frameType.data, 8, 1, Buffer.of(9, 0))]],
     ['HEADERS too short for their priority', 1, [frameOf(frameType.headers, 0x24, 1, noBytes)]],
-    ['a frame within a header block', 1, [openHead, data(1, noBytes)]],
+    ['a frame within a header block', 1, [unfinishedHeaders, data(1, noBytes)]],
     ['CONTINUATION without HEADERS', 1, [frameOf(frameType.continuation, 4, 1, noBytes)]],
     ['PUSH_PROMISE', 1, [frameOf(frameType.pushPromise, 4, 1, noBytes)]],
     ['an invalid header block', 9, [frameOf(frameType.headers, 4, 1, Buffer.of(0x80))]],
     ['SETTINGS on a stream', 1, [frameOf(frameType.settings, 0, 1, noBytes)]],
-    ['SETTINGS with an invalid size', 6, [settings('00')]],
-    ['a maximum frame size below the minimum', 1, [settings('000500000001')]],
-    ['an oversized initial window in SETTINGS', 3, [settings('000480000000')]],
+    ['SETTINGS with an invalid size', 6, [settingsFromHex('00')]],
+    ['a maximum frame size below the minimum', 1, [settingsFromHex('000500000001')]],
+    ['an oversized initial window in SETTINGS', 3, [settingsFromHex('000480000000')]],
     ['an overflowing connection window', 3, [number('windowUpdate', 0, 2 ** 31 - 1)]],
     ['a window increment of 0', 1, [number('windowUpdate', 0, 0)]],
     ['WINDOW_UPDATE without a stream', 1, [number('windowUpdate', 1, 1)]],
@@ -129,7 +129,7 @@ describe('connection errors', () => {
     ['RST_STREAM with an invalid size', 6, [frameOf(frameType.reset, 0, 1, noBytes)]],
     ['PING on a stream', 1, [frameOf(frameType.ping, 0, 1, Buffer.alloc(8))]],
     ['PING with an invalid size', 6, [frameOf(frameType.ping, 0, 0, noBytes)]],
-  ])('sends GOAWAY with the right code for %s', async (_what, code, frames) => {
+  ])('sends GOAWAY with the right code for %s', async (_label, code, frames) => {
     await using server = await startServer(methods);
     using client = await RawClient.open(server.port);
 
@@ -171,7 +171,7 @@ describe('stream errors', () => {
       [requestHead(1, '/s.S/Echo'), number('windowUpdate', 1, 2 ** 31 - 1)],
     ],
     ['trailers without END_STREAM', 1, [requestHead(1, '/s.S/Echo'), requestHead(1, '/')]],
-  ])('resets only the stream for %s', async (_what, code, frames) => {
+  ])('resets only the stream for %s', async (_label, code, frames) => {
     await using server = await startServer(methods);
     using client = await RawClient.open(server.port);
 
@@ -204,20 +204,23 @@ it('ignores unknown frames, PRIORITY, and frames for a closed stream', async () 
 
 it('survives random sequences of frames', async () => {
   await using server = await startServer(methods);
-  const anyFrame = fc
+  const randomFrame = fc
     .tuple(fc.nat(10), fc.nat(255), fc.nat(8), fc.uint8Array({ maxLength: 40 }))
     .map(([type, flags, id, payload]) => frameOf(type, flags, id, payload));
-  const known = fc.constantFrom(requestHead(1, '/s.S/Echo'), requestHead(3, '/s.S/Echo'));
+  const validFrame = fc.constantFrom(requestHead(1, '/s.S/Echo'), requestHead(3, '/s.S/Echo'));
 
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.oneof(anyFrame, known), { maxLength: 20 }), async (frames) => {
-      using client = await RawClient.open(server.port);
-      client.send(...frames);
-      client.socket.end();
-      // The server must close after the client does, without hanging or throwing.
-      await client.closed();
-      expect(server.errors).toEqual([]);
-    }),
+    fc.asyncProperty(
+      fc.array(fc.oneof(randomFrame, validFrame), { maxLength: 20 }),
+      async (frames) => {
+        using client = await RawClient.open(server.port);
+        client.send(...frames);
+        client.socket.end();
+        // The server must close after the client does, without hanging or throwing.
+        await client.closed();
+        expect(server.errors).toEqual([]);
+      },
+    ),
     { numRuns: Number(process.env['CORRAL_RUNS'] ?? 100) },
   );
 });

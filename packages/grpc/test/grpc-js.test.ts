@@ -5,18 +5,23 @@ import { expect, it } from 'vitest';
 import { GrpcError, grpcStatus } from '../src/index.js';
 import { startServer } from './support/server.js';
 
-const asIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
-function grpcJsClient(port: number): Client & Disposable {
+function createGrpcJsClient(port: number): Client & Disposable {
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
   return Object.assign(client, { [Symbol.dispose]: () => client.close() });
 }
 
-function unary(client: Client, path: string, request: string): Promise<string> {
+function callUnary(client: Client, path: string, request: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const deadline = new Date(Date.now() + 30_000);
-    client.makeUnaryRequest(path, asIs, asIs, Buffer.from(request), { deadline }, (error, answer) =>
-      error === null ? resolve(String(answer)) : reject(error),
+    client.makeUnaryRequest(
+      path,
+      identity,
+      identity,
+      Buffer.from(request),
+      { deadline },
+      (error, response) => (error === null ? resolve(String(response)) : reject(error)),
     );
   });
 }
@@ -26,16 +31,16 @@ it('serves concurrent unary calls to synchronous and asynchronous methods', asyn
     '/s.S/Echo': { unary: (request) => request },
     '/s.S/Late': { unary: (request) => Promise.resolve(request) },
   });
-  using client = grpcJsClient(server.port);
+  using client = createGrpcJsClient(server.port);
 
   const requests = Array.from({ length: 300 }, (_, index) => `request ${index}`);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     requests.map((request, index) =>
-      unary(client, index % 3 === 0 ? '/s.S/Late' : '/s.S/Echo', request),
+      callUnary(client, index % 3 === 0 ? '/s.S/Late' : '/s.S/Echo', request),
     ),
   );
 
-  expect(answers).toEqual(requests);
+  expect(responses).toEqual(requests);
 });
 
 it('delivers a GrpcError to the client as a ServiceError', async () => {
@@ -46,9 +51,9 @@ it('delivers a GrpcError to the client as a ServiceError', async () => {
       },
     },
   });
-  using client = grpcJsClient(server.port);
+  using client = createGrpcJsClient(server.port);
 
-  const error = await unary(client, '/s.S/Fail', '').catch((thrown: unknown) => thrown);
+  const error = await callUnary(client, '/s.S/Fail', '').catch((thrown: unknown) => thrown);
 
   const { code, details } = error as ServiceError;
   expect([code, details]).toEqual([status.INVALID_ARGUMENT, 'etcdserver: key is not provided']);
@@ -63,18 +68,18 @@ it('streams messages in both directions until both sides end', async () => {
       },
     },
   });
-  using client = grpcJsClient(server.port);
+  using client = createGrpcJsClient(server.port);
 
-  const chat = client.makeBidiStreamRequest('/s.S/Chat', asIs, asIs);
-  const answers: string[] = [];
-  const ended = new Promise((resolve) => chat.on('status', resolve));
-  chat.on('data', (answer: Buffer) => {
-    answers.push(answer.toString());
-    if (answers.length < 3) chat.write(Buffer.from(String(answers.length)));
+  const chat = client.makeBidiStreamRequest('/s.S/Chat', identity, identity);
+  const responses: string[] = [];
+  const finalStatus = new Promise((resolve) => chat.on('status', resolve));
+  chat.on('data', (response: Buffer) => {
+    responses.push(response.toString());
+    if (responses.length < 3) chat.write(Buffer.from(String(responses.length)));
     else chat.end();
   });
   chat.write(Buffer.from('0'));
 
-  expect(await ended).toMatchObject({ code: status.OK });
-  expect(answers).toEqual(['not 0', 'not 1', 'not 2']);
+  expect(await finalStatus).toMatchObject({ code: status.OK });
+  expect(responses).toEqual(['not 0', 'not 1', 'not 2']);
 });

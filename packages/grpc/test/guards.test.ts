@@ -12,7 +12,7 @@ const methods = {
 };
 const noBytes = Buffer.alloc(0);
 const ping = frameOf(frameType.ping, 0, 0, Buffer.alloc(8));
-const calm = 11;
+const enhanceYourCalm = 11;
 
 it.each([
   ['pings', Array<Buffer>(2_000).fill(ping)],
@@ -20,9 +20,9 @@ it.each([
   ['empty frames', [requestHead(1, '/s.S/Watch'), ...Array<Buffer>(2_000).fill(data(1, noBytes))]],
   [
     'calls that are opened and reset',
-    Array.from({ length: 2_000 }, (_, at) => [
-      requestHead(at * 2 + 1, '/s.S/Watch'),
-      number('reset', at * 2 + 1, 8),
+    Array.from({ length: 2_000 }, (_, i) => [
+      requestHead(i * 2 + 1, '/s.S/Watch'),
+      number('reset', i * 2 + 1, 8),
     ]).flat(),
   ],
   [
@@ -54,13 +54,13 @@ it.each([
       ),
     ],
   ],
-])('closes the connection after a flood of %s', async (_what, frames) => {
+])('closes the connection after a flood of %s', async (_label, frames) => {
   await using server = await startServer(methods, { clock: new ManualClock() });
   using client = await RawClient.open(server.port);
 
   client.send(...frames);
 
-  expect(reasonOf(await client.next('goAway')).code).toBe(calm);
+  expect(reasonOf(await client.next('goAway')).code).toBe(enhanceYourCalm);
   expect(server.errors).toEqual([]);
 });
 
@@ -69,43 +69,46 @@ describe('minimum ping interval', () => {
    * Pings until the connection closes, and returns the number of pings and the GOAWAY reason.
    * Returns 'none' after ten pings.
    */
-  async function endOfPings(
-    everyMs: number,
-    { watches = true, asks = false }: { watches?: boolean; asks?: boolean } = {},
+  async function pingUntilClosed(
+    intervalMs: number,
+    {
+      watches: hasWatch = true,
+      asks: sendsCalls = false,
+    }: { watches?: boolean; asks?: boolean } = {},
   ): Promise<unknown> {
     const clock = new ManualClock();
     await using server = await startServer(methods, { clock, pingIntervalMinMs: 5_000 });
     using client = await RawClient.open(server.port);
-    if (watches) client.send(requestHead(1, '/s.S/Watch'));
+    if (hasWatch) client.send(requestHead(1, '/s.S/Watch'));
     // Skip the server's SETTINGS and its acknowledgment of ours.
     for (const _ of 'ab') await client.next('settings');
     for (let count = 1; count <= 10; count += 1) {
       const id = count * 2 + 1;
-      if (asks) client.send(requestHead(id, '/s.S/Echo'), data(id, framed(''), true));
+      if (sendsCalls) client.send(requestHead(id, '/s.S/Echo'), data(id, framed(''), true));
       client.send(ping, frameOf(frameType.settings, 0, 0, noBytes));
       const isServed = await client.next('settings').then(
         () => true,
         () => false,
       );
       if (!isServed) return [count, reasonOf(await client.next('goAway'))];
-      await clock.advance(everyMs);
+      await clock.advance(intervalMs);
     }
     return 'none';
   }
-  const tooMany = { code: calm, text: 'too_many_pings' };
+  const tooManyPings = { code: enhanceYourCalm, text: 'too_many_pings' };
 
   it('closes the connection at the third ping that comes too soon', async () => {
-    expect(await endOfPings(4_000)).toEqual([4, tooMany]);
+    expect(await pingUntilClosed(4_000)).toEqual([4, tooManyPings]);
   });
 
   it('allows pings at the minimum interval, and after every response', async () => {
-    expect(await endOfPings(5_000)).toBe('none');
-    expect(await endOfPings(10, { asks: true })).toBe('none');
+    expect(await pingUntilClosed(5_000)).toBe('none');
+    expect(await pingUntilClosed(10, { asks: true })).toBe('none');
   });
 
   it('allows only one ping every two hours without active calls', async () => {
-    expect(await endOfPings(3_600_000, { watches: false })).toEqual([4, tooMany]);
-    expect(await endOfPings(7_200_000, { watches: false })).toBe('none');
+    expect(await pingUntilClosed(3_600_000, { watches: false })).toEqual([4, tooManyPings]);
+    expect(await pingUntilClosed(7_200_000, { watches: false })).toBe('none');
   });
 });
 
@@ -134,9 +137,9 @@ it('disconnects a client that never reads its ping acknowledgments', async () =>
   client.socket.pause();
 
   // Advance the server's clock, so that the ping rate alone does not close the connection.
-  const second = Buffer.concat(Array<Buffer>(1_500).fill(ping));
+  const pingBurst = Buffer.concat(Array<Buffer>(1_500).fill(ping));
   while (!client.socket.closed) {
-    await new Promise((resolve) => client.socket.write(second, resolve));
+    await new Promise((resolve) => client.socket.write(pingBurst, resolve));
     await clock.advance(1_000);
   }
 
@@ -163,7 +166,7 @@ it.each([
 
   const { payload } = await client.next('settings');
 
-  const ids = Array.from({ length: payload.length / 6 }, (_, at) => payload.readUInt16BE(at * 6));
+  const ids = Array.from({ length: payload.length / 6 }, (_, i) => payload.readUInt16BE(i * 6));
   expect(ids).toEqual(expected);
 });
 
@@ -181,14 +184,14 @@ it('resets a stream that keeps sending without reading its responses', async () 
 
 it('pings a silent client, and disconnects it if it does not respond', async () => {
   const clock = new ManualClock();
-  const times = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 1_000 };
-  await using server = await startServer(methods, { clock, ...times });
+  const keepaliveOptions = { keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 1_000 };
+  await using server = await startServer(methods, { clock, ...keepaliveOptions });
   using client = await RawClient.open(server.port);
   await client.settled();
 
   await clock.advance(10_000);
-  const asked = await client.next('ping');
-  client.send(frameOf(frameType.ping, frameFlag.ack, 0, asked.payload));
+  const serverPing = await client.next('ping');
+  client.send(frameOf(frameType.ping, frameFlag.ack, 0, serverPing.payload));
   await client.settled();
   await clock.advance(9_000);
   expect(client.seen()).not.toContain('ping 0');
@@ -202,10 +205,10 @@ it('pings a silent client, and disconnects it if it does not respond', async () 
 });
 
 it('accepts no new calls after a drain, and closes after the last call', async () => {
-  let answer: (bytes: Buffer) => void = () => undefined;
+  let resolveSlowCall: (bytes: Buffer) => void = () => undefined;
   await using server = await startServer({
     ...methods,
-    '/s.S/Slow': { unary: () => new Promise<Buffer>((resolve) => (answer = resolve)) },
+    '/s.S/Slow': { unary: () => new Promise<Buffer>((resolve) => (resolveSlowCall = resolve)) },
   });
   using client = await RawClient.open(server.port);
   client.send(requestHead(1, '/s.S/Slow'), data(1, framed(''), true));
@@ -213,16 +216,16 @@ it('accepts no new calls after a drain, and closes after the last call', async (
 
   const drained = server.connections[0]!.drain();
   expect(reasonOf(await client.next('goAway'))).toEqual({ code: 0, text: '' });
-  const asked = await client.next('ping');
+  const serverPing = await client.next('ping');
   // This call was already in transit when the client received the GOAWAY.
   client.send(requestHead(3, '/s.S/Echo'), data(3, framed('taken'), true));
-  client.send(frameOf(frameType.ping, frameFlag.ack, 0, asked.payload));
+  client.send(frameOf(frameType.ping, frameFlag.ack, 0, serverPing.payload));
   expect((await client.next('data', 3)).payload).toEqual(framed('taken'));
-  const last = await client.next('goAway');
-  expect(last.payload.readUInt32BE(0)).toBe(3);
+  const finalGoAway = await client.next('goAway');
+  expect(finalGoAway.payload.readUInt32BE(0)).toBe(3);
   client.send(requestHead(5, '/s.S/Echo'), data(5, framed(''), true));
   await client.settled();
-  answer(Buffer.from('slow'));
+  resolveSlowCall(Buffer.from('slow'));
 
   expect((await client.next('data', 1)).payload).toEqual(framed('slow'));
   expect(client.seen()).toEqual(['headers 1']);

@@ -15,10 +15,10 @@ if (!hasH2load) tellNotTested('h2load is not installed: gRPC calls are not teste
 it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
   'loses no call to %s with 4 connections and 16 concurrent calls each',
   async (path) => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-h2load-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    const body = join(folder, 'body');
-    writeFileSync(body, framed('request'));
+    const dir = mkdtempSync(join(tmpdir(), 'corral-h2load-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const bodyFile = join(dir, 'body');
+    writeFileSync(bodyFile, framed('request'));
     await using server = await startServer({
       '/s.S/AtOnce': { unary: (request) => request },
       '/s.S/Later': { unary: (request) => Promise.resolve(request) },
@@ -32,7 +32,7 @@ it.skipIf(!hasH2load).each(['/s.S/AtOnce', '/s.S/Later'])(
       '-m',
       '16',
       '-d',
-      body,
+      bodyFile,
       '-H',
       'content-type: application/grpc',
       `http://127.0.0.1:${server.port}${path}`,

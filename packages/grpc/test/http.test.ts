@@ -10,34 +10,34 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { HttpHandler, HttpRequest } from '../src/index.js';
 import { call, framed, nodeClient, startServer } from './support/server.js';
 
-type Page = { readonly headers: Record<string, unknown>; readonly body: string };
+type HttpResult = { readonly headers: Record<string, unknown>; readonly body: string };
 
-async function fetchPage(
+async function sendHttpRequest(
   session: ClientHttp2Session,
   fields: Record<string, string>,
   body = '',
-): Promise<Page> {
+): Promise<HttpResult> {
   const request = session.request(fields, { endStream: false });
   let headers = {};
-  request.on('response', (seen) => (headers = seen));
-  const parts: Buffer[] = [];
-  request.on('data', (part: Buffer) => parts.push(part));
+  request.on('response', (responseHeaders) => (headers = responseHeaders));
+  const chunks: Buffer[] = [];
+  request.on('data', (chunk: Buffer) => chunks.push(chunk));
   request.end(body);
   await once(request, 'close');
-  return { headers, body: Buffer.concat(parts).toString() };
+  return { headers, body: Buffer.concat(chunks).toString() };
 }
 
 it.skipIf(!opensslFound)('serves both gRPC and plain HTTP on a TLS port', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-grpc-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const authority = makeAuthority(folder);
+  const dir = mkdtempSync(join(tmpdir(), 'corral-grpc-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const authority = makeAuthority(dir);
   const pair = authority.issue('server');
-  const seen: HttpRequest[] = [];
+  const requests: HttpRequest[] = [];
   await using server = await startServer(
     { '/s.S/Echo': { unary: (request) => request } },
     {
       http(request) {
-        seen.push(request);
+        requests.push(request);
         const body = Buffer.from(`got ${request.body.toString()}`);
         return { status: 201, headers: { 'content-type': 'application/json' }, body };
       },
@@ -48,29 +48,29 @@ it.skipIf(!opensslFound)('serves both gRPC and plain HTTP on a TLS port', async 
   onTestFinished(() => client.destroy());
 
   expect((await call(client, '/s.S/Echo', framed('safe'))).messages).toEqual(['safe']);
-  const page = await fetchPage(
+  const response = await sendHttpRequest(
     client,
     { ':method': 'POST', ':path': '/v3/kv/range?a=b', authorization: 'token' },
     '{"key":"Zm9v"}',
   );
 
-  expect(page.body).toBe('got {"key":"Zm9v"}');
-  expect(page.headers).toMatchObject({ ':status': 201, 'content-length': '18' });
-  expect(seen[0]).toMatchObject({ method: 'POST', path: '/v3/kv/range?a=b' });
-  expect(seen[0]!.authority).toBe(`127.0.0.1:${server.port}`);
-  expect([...seen[0]!.headers]).toEqual([['authorization', 'token']]);
+  expect(response.body).toBe('got {"key":"Zm9v"}');
+  expect(response.headers).toMatchObject({ ':status': 201, 'content-length': '18' });
+  expect(requests[0]).toMatchObject({ method: 'POST', path: '/v3/kv/range?a=b' });
+  expect(requests[0]!.authority).toBe(`127.0.0.1:${server.port}`);
+  expect([...requests[0]!.headers]).toEqual([['authorization', 'token']]);
 });
 
 it('streams response chunks as they are produced, and stops when the client cancels', async () => {
   const steps: string[] = [];
-  let wake: () => void = () => undefined;
+  let resumeBody: () => void = () => undefined;
   const http: HttpHandler = ({ signal }) => ({
     status: 200,
     headers: {},
     body: (async function* () {
       try {
         yield Buffer.from('first');
-        await new Promise<void>((resolve) => (wake = resolve));
+        await new Promise<void>((resolve) => (resumeBody = resolve));
         yield Buffer.from('second');
         await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
         yield Buffer.from('never read');
@@ -85,7 +85,7 @@ it('streams response chunks as they are produced, and stops when the client canc
   const request = client.request({ ':path': '/v3/watch' });
 
   const [first] = (await once(request, 'data')) as [Buffer];
-  wake();
+  resumeBody();
   const [second] = (await once(request, 'data')) as [Buffer];
   request.close();
   while (steps.length === 0) await new Promise((resolve) => setImmediate(resolve));
@@ -94,21 +94,21 @@ it('streams response chunks as they are produced, and stops when the client canc
 });
 
 it('delivers a large streamed response with long headers completely', async () => {
-  const part = Buffer.alloc(100_000, 'p');
-  async function* parts(): AsyncGenerator<Buffer> {
-    for (let count = 0; count < 30; count++) yield await Promise.resolve(part);
+  const chunk = Buffer.alloc(100_000, 'p');
+  async function* generateChunks(): AsyncGenerator<Buffer> {
+    for (let count = 0; count < 30; count++) yield await Promise.resolve(chunk);
   }
   const headers = { 'x-long': 'v'.repeat(20_000) };
   await using server = await startServer(
     {},
-    { http: () => ({ status: 200, headers, body: parts() }) },
+    { http: () => ({ status: 200, headers, body: generateChunks() }) },
   );
   using client = nodeClient(server.port);
 
-  const page = await fetchPage(client, { ':path': '/' });
+  const response = await sendHttpRequest(client, { ':path': '/' });
 
-  expect(page.body.length).toBe(30 * part.length);
-  expect(page.headers['x-long']).toBe(headers['x-long']);
+  expect(response.body.length).toBe(30 * chunk.length);
+  expect(response.headers['x-long']).toBe(headers['x-long']);
 });
 
 it('returns 500 if the handler throws, 413 for an oversized body, and no body for HEAD', async () => {
@@ -124,10 +124,10 @@ it('returns 500 if the handler throws, 413 for an oversized body, and no body fo
   );
   using client = nodeClient(server.port);
 
-  expect((await fetchPage(client, { ':path': '/fail' })).headers[':status']).toBe(500);
-  const large = await fetchPage(client, { ':method': 'POST', ':path': '/' }, 'x'.repeat(201));
+  expect((await sendHttpRequest(client, { ':path': '/fail' })).headers[':status']).toBe(500);
+  const large = await sendHttpRequest(client, { ':method': 'POST', ':path': '/' }, 'x'.repeat(201));
   expect(large.headers[':status']).toBe(413);
-  const head = await fetchPage(client, { ':method': 'HEAD', ':path': '/' });
+  const head = await sendHttpRequest(client, { ':method': 'HEAD', ':path': '/' });
   expect(head).toMatchObject({ headers: { 'content-length': '4' }, body: '' });
   expect(server.errors).toEqual([new TypeError('a bug')]);
 });

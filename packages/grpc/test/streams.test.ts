@@ -7,7 +7,7 @@ import { RawClient, data, number, reasonOf, requestHead } from './support/raw-cl
 import { framed, startServer } from './support/server.js';
 
 /** Returns a SETTINGS payload that sets the initial stream window to `bytes`. */
-function windowOf(bytes: number): Buffer {
+function initialWindowSettings(bytes: number): Buffer {
   const payload = Buffer.alloc(6);
   payload.writeUInt16BE(4);
   payload.writeUInt32BE(bytes, 2);
@@ -15,13 +15,13 @@ function windowOf(bytes: number): Buffer {
 }
 
 /** Returns a streaming method that exposes its calls to the test. */
-function takenCalls(): { calls: StreamCall[]; method: { stream: (call: StreamCall) => void } } {
+function captureCalls(): { calls: StreamCall[]; method: { stream: (call: StreamCall) => void } } {
   const calls: StreamCall[] = [];
   return { calls, method: { stream: (call) => void calls.push(call) } };
 }
 
 it('keeps sending messages after the client half-closes', async () => {
-  const { calls, method } = takenCalls();
+  const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
   using client = await RawClient.open(server.port);
   client.send(requestHead(1, '/s.S/Watch', {}, 1));
@@ -31,38 +31,38 @@ it('keeps sending messages after the client half-closes', async () => {
   expect((await client.next('data', 1)).payload).toEqual(framed('event'));
   calls[0]!.fail(grpcStatus.unavailable, 'etcdserver: server stopped');
 
-  const end = client.fieldsOf(await client.next('headers', 1));
-  expect(end).toEqual({ 'grpc-status': '14', 'grpc-message': 'etcdserver: server stopped' });
+  const trailers = client.fieldsOf(await client.next('headers', 1));
+  expect(trailers).toEqual({ 'grpc-status': '14', 'grpc-message': 'etcdserver: server stopped' });
 });
 
 it('applies backpressure when the stream window is exhausted, then calls onDrain', async () => {
-  const { calls, method } = takenCalls();
+  const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
-  using client = await RawClient.open(server.port, windowOf(20));
+  using client = await RawClient.open(server.port, initialWindowSettings(20));
   client.send(requestHead(1, '/s.S/Watch'));
   await client.settled();
   const call = calls[0]!;
-  let drained = 0;
-  call.onDrain = () => (drained += 1);
+  let drainCount = 0;
+  call.onDrain = () => (drainCount += 1);
 
-  const taken = [call.send(Buffer.alloc(5)), call.send(Buffer.alloc(10, 'b'))];
+  const sendResults = [call.send(Buffer.alloc(5)), call.send(Buffer.alloc(10, 'b'))];
   await client.settled();
 
-  expect(taken).toEqual([true, false]);
+  expect(sendResults).toEqual([true, false]);
   expect((await client.next('data', 1)).payload).toHaveLength(10);
   expect((await client.next('data', 1)).payload).toHaveLength(10);
-  expect(drained).toBe(0);
+  expect(drainCount).toBe(0);
 
   client.send(number('windowUpdate', 1, 100));
   expect((await client.next('data', 1)).payload).toEqual(Buffer.from('bbbbb'));
-  expect(drained).toBe(1);
+  expect(drainCount).toBe(1);
   expect(call.send(Buffer.alloc(5))).toBe(true);
 });
 
 it('resumes open streams when SETTINGS enlarges the window', async () => {
-  const { calls, method } = takenCalls();
+  const { calls, method } = captureCalls();
   await using server = await startServer({ '/s.S/Watch': method });
-  using client = await RawClient.open(server.port, windowOf(0));
+  using client = await RawClient.open(server.port, initialWindowSettings(0));
   client.send(requestHead(1, '/s.S/Watch'));
   await client.settled();
   calls[0]!.send(Buffer.from('event'));
@@ -70,19 +70,19 @@ it('resumes open streams when SETTINGS enlarges the window', async () => {
   await client.settled();
   expect(client.seen()).not.toContain('data 1');
 
-  client.send(Buffer.concat([Buffer.from('000006040000000000', 'hex'), windowOf(10)]));
+  client.send(Buffer.concat([Buffer.from('000006040000000000', 'hex'), initialWindowSettings(10)]));
 
   expect((await client.next('data', 1)).payload).toEqual(framed('event'));
   expect(client.fieldsOf(await client.next('headers', 1))).toEqual({ 'grpc-status': '0' });
 });
 
 it('sends a short event ahead of large queued responses', async () => {
-  const { calls, method } = takenCalls();
+  const { calls, method } = captureCalls();
   await using server = await startServer({
     '/s.S/Watch': method,
     '/s.S/Range': { unary: () => Buffer.alloc(1_000_000) },
   });
-  using client = await RawClient.open(server.port, windowOf(2_000_000));
+  using client = await RawClient.open(server.port, initialWindowSettings(2_000_000));
   client.send(requestHead(1, '/s.S/Watch'));
   for (const id of [3, 5, 7])
     client.send(requestHead(id, '/s.S/Range'), data(id, framed(''), true));
@@ -103,7 +103,7 @@ it('interleaves the frames of large responses', async () => {
   await using server = await startServer({
     '/s.S/Range': { unary: () => Buffer.alloc(100_000) },
   });
-  using client = await RawClient.open(server.port, windowOf(2_000_000));
+  using client = await RawClient.open(server.port, initialWindowSettings(2_000_000));
 
   for (const id of [1, 3]) client.send(requestHead(id, '/s.S/Range'), data(id, framed(''), true));
   const order: number[] = [];
@@ -113,52 +113,52 @@ it('interleaves the frames of large responses', async () => {
 });
 
 it('stops sending to a client that does not read, and buffers little', async () => {
-  let sent = 0;
+  let sentBytes = 0;
   let call: StreamCall | undefined;
   await using server = await startServer({
     '/s.S/Watch': {
-      stream(one) {
-        call = one;
-        const go = (): void => {
-          while (one.send(Buffer.alloc(10_000))) sent += 10_000;
+      stream(streamCall) {
+        call = streamCall;
+        const sendUntilFull = (): void => {
+          while (streamCall.send(Buffer.alloc(10_000))) sentBytes += 10_000;
         };
-        one.onDrain = go;
-        go();
+        streamCall.onDrain = sendUntilFull;
+        sendUntilFull();
       },
     },
   });
-  using client = await RawClient.open(server.port, windowOf(2 ** 31 - 1));
+  using client = await RawClient.open(server.port, initialWindowSettings(2 ** 31 - 1));
   client.send(number('windowUpdate', 0, 2 ** 30));
   client.socket.pause();
   client.send(requestHead(1, '/s.S/Watch'));
 
   // Wait until the kernel's buffers of a few megabytes are full and sending stops.
-  let before = -1;
-  while (sent !== before || sent === 0) {
-    before = sent;
+  let previousBytes = -1;
+  while (sentBytes !== previousBytes || sentBytes === 0) {
+    previousBytes = sentBytes;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 
   expect(call!.socket.writableLength).toBeLessThan(200_000);
   client.socket.resume();
-  while (sent < before + 1_000_000) await client.next('data', 1);
+  while (sentBytes < previousBytes + 1_000_000) await client.next('data', 1);
 });
 
 it('keeps calling onDrain for messages larger than a frame, without input from the client', async () => {
-  let left = 20;
+  let remaining = 20;
   await using server = await startServer({
     '/s.S/Snapshot': {
       stream(call) {
-        const go = (): void => {
-          while (left > 0) if (((left -= 1), !call.send(Buffer.alloc(20_000)))) return;
+        const sendUntilFull = (): void => {
+          while (remaining > 0) if (((remaining -= 1), !call.send(Buffer.alloc(20_000)))) return;
           call.end();
         };
-        call.onDrain = go;
-        go();
+        call.onDrain = sendUntilFull;
+        sendUntilFull();
       },
     },
   });
-  using client = await RawClient.open(server.port, windowOf(2 ** 31 - 1));
+  using client = await RawClient.open(server.port, initialWindowSettings(2 ** 31 - 1));
   client.send(number('windowUpdate', 0, 2 ** 30), requestHead(1, '/s.S/Snapshot', {}, 1));
 
   await client.next('headers', 1);
@@ -166,19 +166,19 @@ it('keeps calling onDrain for messages larger than a frame, without input from t
 });
 
 it('calls onCancel once when the client resets a call or disconnects', async () => {
-  const { calls, method } = takenCalls();
-  let late: (() => void) | undefined;
+  const { calls, method } = captureCalls();
+  let resolveSlowCall: (() => void) | undefined;
   await using server = await startServer({
     '/s.S/Watch': method,
     '/s.S/Slow': {
       unary: (request, call) =>
         new Promise((resolve) => {
-          call.onCancel = () => cancelled.push('unary');
-          late = () => resolve(request);
+          call.onCancel = () => canceled.push('unary');
+          resolveSlowCall = () => resolve(request);
         }),
     },
   });
-  const cancelled: string[] = [];
+  const canceled: string[] = [];
   using client = await RawClient.open(server.port);
   client.send(
     requestHead(1, '/s.S/Watch'),
@@ -187,24 +187,24 @@ it('calls onCancel once when the client resets a call or disconnects', async () 
     requestHead(5, '/s.S/Watch'),
   );
   await client.settled();
-  for (const [index, call] of calls.entries()) call.onCancel = () => cancelled.push(`${index}`);
+  for (const [index, call] of calls.entries()) call.onCancel = () => canceled.push(`${index}`);
 
   client.send(number('reset', 1, 8), number('reset', 3, 8));
   await client.settled();
-  expect(cancelled).toEqual(['0', 'unary']);
+  expect(canceled).toEqual(['0', 'unary']);
   expect(calls[0]!.send(Buffer.alloc(1))).toBe(false);
-  late!();
+  resolveSlowCall!();
   await client.settled();
   expect(client.seen().filter((frame) => /(headers|data) [13]/.test(frame))).toEqual([]);
 
   client.socket.destroy();
-  while (cancelled.length < 3) await new Promise((resolve) => setImmediate(resolve));
-  expect(cancelled).toEqual(['0', 'unary', '1']);
+  while (canceled.length < 3) await new Promise((resolve) => setImmediate(resolve));
+  expect(canceled).toEqual(['0', 'unary', '1']);
 });
 
 it('ends a call with DEADLINE_EXCEEDED when its deadline passes, and calls onCancel', async () => {
   const clock = new ManualClock();
-  const { calls, method } = takenCalls();
+  const { calls, method } = captureCalls();
   await using server = await startServer(
     {
       '/s.S/Watch': method,
@@ -222,26 +222,26 @@ it('ends a call with DEADLINE_EXCEEDED when its deadline passes, and calls onCan
     data(5, framed(''), true),
   );
   await client.settled();
-  let cancelled = 0;
-  calls[0]!.onCancel = () => (cancelled += 1);
+  let cancelCount = 0;
+  calls[0]!.onCancel = () => (cancelCount += 1);
   expect(calls[0]!.deadline).toBe(2_000);
 
   await clock.advance(1_600);
   const first = client.fieldsOf(await client.next('headers', 3));
   expect(first).toMatchObject({ 'grpc-status': '4', 'grpc-message': 'context deadline exceeded' });
-  expect(cancelled).toBe(0);
+  expect(cancelCount).toBe(0);
 
   await clock.advance(400);
   expect(client.fieldsOf(await client.next('headers', 1))).toMatchObject({ 'grpc-status': '4' });
-  expect(cancelled).toBe(1);
+  expect(cancelCount).toBe(1);
 });
 
 it('ends only the stream whose callback throws', async () => {
-  const ended: string[] = [];
+  const notifications: string[] = [];
   await using server = await startServer({
     '/s.S/Watch': {
       stream(call) {
-        call.onCancel = () => ended.push('canceled');
+        call.onCancel = () => notifications.push('canceled');
         call.onMessage = (message) => {
           if (message.length === 0) throw new TypeError('a bug');
           throw new GrpcError(grpcStatus.outOfRange, 'too far');
@@ -260,21 +260,21 @@ it('ends only the stream whose callback throws', async () => {
   expect(reasonOf(await client.next('reset', 1)).code).toBe(0);
   expect(client.fieldsOf(await client.next('headers', 3))).toMatchObject({ 'grpc-status': '13' });
   expect(server.errors).toEqual([new TypeError('a bug')]);
-  expect(ended).toEqual(['canceled', 'told']);
+  expect(notifications).toEqual(['canceled', 'told']);
 });
 
 it('withholds window updates for requests until the client reads its responses', async () => {
-  const big = framed(Buffer.alloc(16_000));
+  const largeMessage = framed(Buffer.alloc(16_000));
   await using server = await startServer({
     '/s.S/Chat': { stream: (call) => (call.onMessage = () => void call.send(Buffer.alloc(10))) },
   });
-  using client = await RawClient.open(server.port, windowOf(100));
+  using client = await RawClient.open(server.port, initialWindowSettings(100));
   client.send(requestHead(1, '/s.S/Chat'));
-  for (let count = 0; count < 40; count++) client.send(data(1, big));
+  for (let count = 0; count < 40; count++) client.send(data(1, largeMessage));
   await client.settled();
   expect(client.seen()).not.toContain('windowUpdate 1');
 
   client.send(number('windowUpdate', 1, 10_000));
 
-  expect(reasonOf(await client.next('windowUpdate', 1)).code).toBe(40 * big.length);
+  expect(reasonOf(await client.next('windowUpdate', 1)).code).toBe(40 * largeMessage.length);
 });

@@ -6,9 +6,9 @@ import { GrpcError, grpcStatus } from '../src/index.js';
 import { call, framed, nodeClient, startServer } from './support/server.js';
 
 /** Returns a gzipped gRPC message whose trailer declares `declaredLength` as the uncompressed size. */
-function framedGzip(message: Buffer, claimed = message.length): Buffer {
+function gzipMessage(message: Buffer, declaredLength = message.length): Buffer {
   const body = gzipSync(message);
-  body.writeUInt32LE(claimed, body.length - 4);
+  body.writeUInt32LE(declaredLength, body.length - 4);
   const framedBody = framed(body);
   framedBody[0] = 1;
   return framedBody;
@@ -20,10 +20,10 @@ it('responds with headers, a message and status OK', async () => {
   await using server = await startServer({ '/s.S/Echo': echo });
   using client = nodeClient(server.port);
 
-  const reply = await call(client, '/s.S/Echo', framed('hello'));
+  const result = await call(client, '/s.S/Echo', framed('hello'));
 
-  expect(reply.messages).toEqual(['hello']);
-  expect(reply.headers).toMatchObject({
+  expect(result.messages).toEqual(['hello']);
+  expect(result.headers).toMatchObject({
     ':status': 200,
     'content-type': 'application/grpc',
     'grpc-status': '0',
@@ -31,20 +31,20 @@ it('responds with headers, a message and status OK', async () => {
 });
 
 it('awaits asynchronous methods, and multiplexes many calls on one connection', async () => {
-  const late = {
+  const asyncEcho = {
     unary: (request: Buffer) => Promise.resolve(Buffer.from(`late ${request.toString()}`)),
   };
-  await using server = await startServer({ '/s.S/Echo': echo, '/s.S/Late': late });
+  await using server = await startServer({ '/s.S/Echo': echo, '/s.S/Late': asyncEcho });
   using client = nodeClient(server.port);
 
-  const replies = await Promise.all(
+  const results = await Promise.all(
     Array.from({ length: 200 }, (_, index) =>
       call(client, index % 2 === 0 ? '/s.S/Echo' : '/s.S/Late', framed(String(index))),
     ),
   );
 
-  expect(replies.map(({ messages }) => messages[0])).toEqual(
-    replies.map((_, index) => (index % 2 === 0 ? String(index) : `late ${index}`)),
+  expect(results.map(({ messages }) => messages[0])).toEqual(
+    results.map((_, index) => (index % 2 === 0 ? String(index) : `late ${index}`)),
   );
 });
 
@@ -82,25 +82,25 @@ it('passes thrown and rejected GrpcErrors to the client, and hides other errors'
 });
 
 it('passes the metadata and deadline to the method, and echoes the content type', async () => {
-  let seen: unknown[] = [];
+  let observed: unknown[] = [];
   await using server = await startServer({
     '/s.S/Look': {
       unary(request, { metadata, path, deadline }) {
-        seen = [path, metadata.get('token'), metadata.get('none'), deadline !== undefined];
+        observed = [path, metadata.get('token'), metadata.get('none'), deadline !== undefined];
         return request;
       },
     },
   });
   using client = nodeClient(server.port);
 
-  const reply = await call(client, '/s.S/Look', framed(''), {
+  const result = await call(client, '/s.S/Look', framed(''), {
     'content-type': 'application/grpc+proto',
     'grpc-timeout': '10S',
     token: 'abc.1',
   });
 
-  expect(seen).toEqual(['/s.S/Look', 'abc.1', undefined, true]);
-  expect(reply.headers['content-type']).toBe('application/grpc+proto');
+  expect(observed).toEqual(['/s.S/Look', 'abc.1', undefined, true]);
+  expect(result.headers['content-type']).toBe('application/grpc+proto');
 });
 
 it('handles a 2 MiB request in many frames, and a 20 MiB response', async () => {
@@ -110,10 +110,10 @@ it('handles a 2 MiB request in many frames, and a 20 MiB response', async () => 
   });
   using client = nodeClient(server.port);
 
-  const reply = await call(client, '/s.S/Grow', framed(large));
+  const result = await call(client, '/s.S/Grow', framed(large));
 
-  expect(reply.status).toBe('0');
-  expect(reply.messages.map((message) => message.length)).toEqual([large.length * 10]);
+  expect(result.status).toBe('0');
+  expect(result.messages.map((message) => message.length)).toEqual([large.length * 10]);
 });
 
 it('accepts gzip messages in one frame or many', async () => {
@@ -121,13 +121,13 @@ it('accepts gzip messages in one frame or many', async () => {
   using client = nodeClient(server.port);
   const texts = ['', 'short', randomBytes(100_000).toString('hex')];
 
-  const replies = [];
+  const results = [];
   for (const text of texts) {
     const headers = { 'grpc-encoding': 'gzip' };
-    replies.push(await call(client, '/s.S/Echo', framedGzip(Buffer.from(text)), headers));
+    results.push(await call(client, '/s.S/Echo', gzipMessage(Buffer.from(text)), headers));
   }
 
-  expect(replies.map(({ status, messages }) => [status, messages.map(String)])).toEqual(
+  expect(results.map(({ status, messages }) => [status, messages.map(String)])).toEqual(
     texts.map((text) => ['0', [text]]),
   );
 });
@@ -137,10 +137,10 @@ it('rejects an invalid gzip message with the reason', async () => {
   using client = nodeClient(server.port);
 
   const body = Buffer.from([1, 0, 0, 0, 3, 1, 2, 3]);
-  const reply = await call(client, '/s.S/Echo', body, { 'grpc-encoding': 'gzip' });
+  const result = await call(client, '/s.S/Echo', body, { 'grpc-encoding': 'gzip' });
 
-  expect(reply.status).toBe('13');
-  expect(reply.message).toMatch(/^grpc: failed to decompress the received message: incorrect/);
+  expect(result.status).toBe('13');
+  expect(result.message).toMatch(/^grpc: failed to decompress the received message: incorrect/);
 });
 
 it.each([
@@ -176,7 +176,7 @@ it.each([
   [
     'a message that decompresses beyond the limit',
     '/s.S/Echo',
-    framedGzip(Buffer.alloc(101)),
+    gzipMessage(Buffer.alloc(101)),
     { 'grpc-encoding': 'gzip' },
     '8',
     'grpc: received message after decompression larger than max (101 vs. 100)',
@@ -184,7 +184,7 @@ it.each([
   [
     'a message that understates its decompressed size',
     '/s.S/Echo',
-    framedGzip(Buffer.alloc(20_000), 7),
+    gzipMessage(Buffer.alloc(20_000), 7),
     { 'grpc-encoding': 'gzip' },
     '8',
     'grpc: received message after decompression larger than max (101 vs. 100)',
@@ -205,12 +205,12 @@ it.each([
     '13',
     'malformed grpc-timeout: "abc"',
   ],
-])("rejects %s with etcd's error message", async (_what, path, body, headers, status, message) => {
+])("rejects %s with etcd's error message", async (_label, path, body, headers, status, message) => {
   await using server = await startServer({ '/s.S/Echo': echo }, { messageBytesMax: 100 });
   using client = nodeClient(server.port);
 
-  const reply = await call(client, path, Buffer.from(body), headers);
+  const result = await call(client, path, Buffer.from(body), headers);
 
-  expect(reply).toMatchObject({ status, message });
+  expect(result).toMatchObject({ status, message });
   expect((await call(client, '/s.S/Echo', framed('still here'))).messages).toEqual(['still here']);
 });

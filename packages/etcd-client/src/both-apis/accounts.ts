@@ -67,14 +67,14 @@ export const guestName = 'guest';
 export const changed: Outcome = { changed: true };
 export const unchanged: Outcome = { changed: false };
 
-export function skipped(why: string): Outcome {
-  return { changed: false, skipped: why };
+export function skipped(reason: string): Outcome {
+  return { changed: false, skipped: reason };
 }
 
 /** Awaits `request`, and resolves to undefined if the requested user or role does not exist. */
-export async function unlessMissing<T>(api: Accounts, asked: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(api: Accounts, request: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked;
+    return await request;
   } catch (error) {
     if (api.isStateConflict(error)) return undefined;
     throw error;

@@ -24,19 +24,20 @@ const retryAdvice = 'Fix the cause and retry the command to complete it.';
 export class BothAccounts implements Disposable {
   readonly #v2: V2Accounts;
   readonly #v3: V3Accounts;
-  readonly #own: Accounts;
+  readonly #primary: Accounts;
   readonly #other: Accounts;
   readonly #stderr: Io['stderr'];
   readonly #launcher: Launcher | undefined;
 
   constructor(
-    own: Accounts['api'],
+    primaryApi: Accounts['api'],
     options: EtcdClientOptions,
     { signal, stderr, environment }: Pick<Io, 'signal' | 'stderr' | 'environment'>,
   ) {
     this.#v2 = new V2Accounts(options, signal);
     this.#v3 = new V3Accounts(options, signal);
-    [this.#own, this.#other] = own === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
+    [this.#primary, this.#other] =
+      primaryApi === 'v2' ? [this.#v2, this.#v3] : [this.#v3, this.#v2];
     this.#stderr = stderr;
     const command = environment[commandVariable];
     this.#launcher = command === undefined ? undefined : launcherOf(command);
@@ -48,15 +49,15 @@ export class BothAccounts implements Disposable {
    * failed halfway can be retried.
    */
   async change<T>(change: Change, request: () => Promise<T>): Promise<T | undefined> {
-    const [own, other] = [this.#own, this.#other];
+    const [primary, other] = [this.#primary, this.#other];
     // No transaction spans both APIs. Checking access first prevents a rejection from making them
     // diverge, but a fault between the two requests or a concurrent command still can.
-    await own.checkAccess();
+    await primary.checkAccess();
     const hasOther = await this.#checkOther();
     // Read the guest permissions now, because reading them requires credentials once auth is enabled.
-    const hasGuest = change.kind === 'enable' && (own === this.#v2 || hasOther);
+    const hasGuest = change.kind === 'enable' && (primary === this.#v2 || hasOther);
     const guest = hasGuest ? await this.#v2.guestPermissions() : undefined;
-    const clash = hasOther ? await this.#nameClash(change) : undefined;
+    const clashOutcome = hasOther ? await this.#checkNameClash(change) : undefined;
 
     let result: T | undefined;
     let conflict: { readonly error: unknown } | undefined;
@@ -65,54 +66,55 @@ export class BothAccounts implements Disposable {
     } catch (error) {
       if (hasOther && error instanceof ClientError && error.code === 'E_UNKNOWN_OUTCOME') {
         const state = `The ${other.api} API was not changed.`;
-        throw failure(`${error.message}\n${state} ${retryAdvice}`, error);
+        throw commandError(`${error.message}\n${state} ${retryAdvice}`, error);
       }
-      if (!hasOther || !own.isStateConflict(error)) throw error;
+      if (!hasOther || !primary.isStateConflict(error)) throw error;
       // v2 rejects the whole request if any part of it is redundant, and scripts rely on that.
-      if (own === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
+      if (primary === this.#v2 && (await this.#v2.hasPartOf(change))) throw error;
       conflict = { error };
     }
     const outcomes = new Map<Accounts, Outcome>();
     if (hasOther) {
-      const isOwnChanged = conflict === undefined;
-      outcomes.set(other, clash ?? (await this.#applyToOther(change, isOwnChanged)));
+      const isPrimaryChanged = conflict === undefined;
+      outcomes.set(other, clashOutcome ?? (await this.#applyToOther(change, isPrimaryChanged)));
     }
     if (conflict !== undefined) {
       if (outcomes.get(other)?.changed !== true) throw conflict.error;
-      outcomes.set(own, await own.apply(await this.#remainderOf(change)));
+      outcomes.set(primary, await primary.apply(await this.#remainingChange(change)));
     }
-    if (change.kind === 'enable') this.#warnOfOpenKeys(outcomes, guest);
+    if (change.kind === 'enable') this.#warnAboutUnprotectedKeys(outcomes, guest);
     else {
-      for (const [{ api }, { skipped: why }] of outcomes) {
-        if (why !== undefined) this.#warn(`not applied to the ${api} API: ${why}`);
+      for (const [{ api }, { skipped: reason }] of outcomes) {
+        if (reason !== undefined) this.#warn(`not applied to the ${api} API: ${reason}`);
       }
     }
     return result;
   }
 
   async users(): Promise<readonly string[]> {
-    return union(await this.#read((api) => api.users()));
+    return sortedUnion(await this.#read((api) => api.users()));
   }
 
   async roles(): Promise<readonly string[]> {
-    return union(await this.#read((api) => api.roles()));
+    return sortedUnion(await this.#read((api) => api.roles()));
   }
 
   async rolesOf(user: string): Promise<readonly string[]> {
-    return union(await this.#read((api) => api.rolesOf(user)));
+    return sortedUnion(await this.#read((api) => api.rolesOf(user)));
   }
 
   /** Lists the role's permissions in the primary API, followed by those that only the other API has. */
   async permissionsOf(role: string): Promise<Permissions> {
-    const [own, other] = await this.#read((api) => api.grantsOf(role));
-    const isInOwn = ({ access, pattern }: Grant): boolean =>
-      pattern !== undefined && own.some((one) => one.access === access && one.pattern === pattern);
-    const more = other
-      .filter((one) => !isInOwn(one))
-      .map((one) => ({ ...one, text: `${one.text} (${this.#other.api} only)` }));
-    const textsOf = (access: Grant['access']): readonly string[] =>
-      [...own, ...more].filter((one) => one.access === access).map(({ text }) => text);
-    return { read: textsOf('read'), write: textsOf('write') };
+    const [primary, other] = await this.#read((api) => api.grantsOf(role));
+    const isInPrimary = ({ access, pattern }: Grant): boolean =>
+      pattern !== undefined &&
+      primary.some((grant) => grant.access === access && grant.pattern === pattern);
+    const otherOnly = other
+      .filter((grant) => !isInPrimary(grant))
+      .map((grant) => ({ ...grant, text: `${grant.text} (${this.#other.api} only)` }));
+    const formatGrants = (access: Grant['access']): readonly string[] =>
+      [...primary, ...otherOnly].filter((grant) => grant.access === access).map(({ text }) => text);
+    return { read: formatGrants('read'), write: formatGrants('write') };
   }
 
   /** Warns if the other API's auth status differs from `isEnabled`, the status in the primary API. */
@@ -129,14 +131,17 @@ export class BothAccounts implements Disposable {
 
   /** Checks access to the other API. Resolves to false if the server does not serve it. */
   async #checkOther(): Promise<boolean> {
-    const [own, other] = [this.#own, this.#other];
+    const [primary, other] = [this.#primary, this.#other];
     try {
       if (!(await other.isServed())) return false;
       await other.checkAccess();
       return true;
     } catch (error) {
-      const advice = `To change only the ${own.api} API, set ETCDCTL_API=${own.api.slice(1)}.`;
-      throw failure(`${other.api} API: ${errorText(error)}\nNothing was changed. ${advice}`, error);
+      const advice = `To change only the ${primary.api} API, set ETCDCTL_API=${primary.api.slice(1)}.`;
+      throw commandError(
+        `${other.api} API: ${errorText(error)}\nNothing was changed. ${advice}`,
+        error,
+      );
     }
   }
 
@@ -144,11 +149,11 @@ export class BothAccounts implements Disposable {
    * A user that exists only in the other API may be a different person, so `user add` must not
    * replace that user's password.
    */
-  async #nameClash(change: Change): Promise<Outcome | undefined> {
+  async #checkNameClash(change: Change): Promise<Outcome | undefined> {
     if (change.kind !== 'add user') return undefined;
     const { user } = change;
     if (!(await this.#other.users()).includes(user)) return undefined;
-    if ((await this.#own.users()).includes(user)) return undefined;
+    if ((await this.#primary.users()).includes(user)) return undefined;
     return skipped(`it already has a user ${user}, whose password was not changed`);
   }
 
@@ -156,13 +161,16 @@ export class BothAccounts implements Disposable {
    * Returns the part of `change` that remains to be applied after the primary request. A v3 command
    * changes one range, and other ranges may map to the same v2 pattern.
    */
-  async #remainderOf(change: Change): Promise<Change> {
-    const isOfRange = change.kind === 'set permission' && this.#own === this.#v3;
-    return isOfRange ? this.#v3.keepingHeld(change) : change;
+  async #remainingChange(change: Change): Promise<Change> {
+    const isV3PermissionChange = change.kind === 'set permission' && this.#primary === this.#v3;
+    return isV3PermissionChange ? this.#v3.keepingHeld(change) : change;
   }
 
   /** `guest` is undefined when the server lacks the v2 API. */
-  #warnOfOpenKeys(outcomes: ReadonlyMap<Accounts, Outcome>, guest: Permissions | undefined): void {
+  #warnAboutUnprotectedKeys(
+    outcomes: ReadonlyMap<Accounts, Outcome>,
+    guest: Permissions | undefined,
+  ): void {
     const warnings = [
       ...v3Warnings(outcomes.get(this.#v3)?.skipped, this.#launcher),
       ...(this.#v3.lacksGateway ? [gatewayWarning] : []),
@@ -173,17 +181,17 @@ export class BothAccounts implements Disposable {
     for (const warning of warnings) this.#warn(warning);
   }
 
-  async #applyToOther(change: Change, isOwnChanged: boolean): Promise<Outcome> {
-    const [own, other] = [this.#own, this.#other];
+  async #applyToOther(change: Change, isPrimaryChanged: boolean): Promise<Outcome> {
+    const [primary, other] = [this.#primary, this.#other];
     try {
-      return await other.apply(await this.#remainderOf(change));
+      return await other.apply(await this.#remainingChange(change));
     } catch (error) {
-      const state = `The ${own.api} API ${isOwnChanged ? 'has the change' : 'was not changed'}.`;
+      const state = `The ${primary.api} API ${isPrimaryChanged ? 'has the change' : 'was not changed'}.`;
       const advice =
         change.kind === 'add user'
           ? `To complete it: ETCDCTL_API=${other.api.slice(1)} etcdctl user add ${change.user}`
           : retryAdvice;
-      throw failure(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
+      throw commandError(`${other.api} API: ${errorText(error)}\n${state} ${advice}`, error);
     }
   }
 
@@ -192,21 +200,21 @@ export class BothAccounts implements Disposable {
    * neither API has the item.
    */
   async #read<T>(
-    ask: (api: Accounts) => Promise<readonly T[]>,
+    query: (api: Accounts) => Promise<readonly T[]>,
   ): Promise<readonly [own: readonly T[], other: readonly T[]]> {
     try {
-      return [await ask(this.#own), (await this.#readOther(ask)) ?? []];
+      return [await query(this.#primary), (await this.#readOther(query)) ?? []];
     } catch (error) {
-      const other = this.#own.isStateConflict(error) ? await this.#readOther(ask) : undefined;
+      const other = this.#primary.isStateConflict(error) ? await this.#readOther(query) : undefined;
       if (other === undefined) throw error;
       return [[], other];
     }
   }
 
-  async #readOther<T>(ask: (api: Accounts) => Promise<T>): Promise<T | undefined> {
+  async #readOther<T>(query: (api: Accounts) => Promise<T>): Promise<T | undefined> {
     const other = this.#other;
     try {
-      return (await other.isServed()) ? await ask(other) : undefined;
+      return (await other.isServed()) ? await query(other) : undefined;
     } catch (error) {
       if (!other.isStateConflict(error)) {
         this.#warn(`could not read the ${other.api} API: ${errorText(error)}`);
@@ -221,11 +229,11 @@ export class BothAccounts implements Disposable {
 }
 
 /** Both the v2 and the v3 etcdctl print this error's message and exit with 1. */
-function failure(message: string, cause: unknown): ClientError {
+function commandError(message: string, cause: unknown): ClientError {
   return new ClientError('E_AUTH_REFUSED', message, { cause });
 }
 
 /** Sorted by bytes, as both APIs list names. */
-function union(lists: readonly (readonly string[])[]): readonly string[] {
+function sortedUnion(lists: readonly (readonly string[])[]): readonly string[] {
   return [...new Set(lists.flat())].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }

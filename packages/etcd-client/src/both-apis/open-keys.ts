@@ -26,7 +26,7 @@ export function launcherOf(etcdctl: string): Launcher {
  */
 export const commandVariable = 'CORRAL_ETCDCTL_COMMAND';
 
-const plain = launcherOf('etcdctl');
+const defaultLauncher = launcherOf('etcdctl');
 
 export const gatewayWarning =
   "v3 keys may remain unprotected: the server's JSON gateway is disabled, so the v3 API " +
@@ -38,14 +38,14 @@ const noKeys: Permissions = { read: [], write: [] };
 /** Returns the permissions that v2 requests without credentials have once authentication is enabled. */
 export async function guestPermissions(
   { auth }: EtcdClient,
-  limits: CallOptions = {},
+  callOptions: CallOptions = {},
 ): Promise<Permissions> {
   try {
-    return (await auth.role(guestName, limits)).permissions;
+    return (await auth.role(guestName, callOptions)).permissions;
   } catch (error) {
     if (statusOf(error) !== 404) throw error;
     // Enabling authentication creates the guest role with access to all keys.
-    return (await auth.isEnabled(limits)) ? noKeys : allKeys;
+    return (await auth.isEnabled(callOptions)) ? noKeys : allKeys;
   }
 }
 
@@ -54,39 +54,47 @@ export async function guestPermissions(
  * the guest role cannot be read.
  */
 export function v2Warnings(
-  why: string | undefined,
+  disabledReason: string | undefined,
   guest: Permissions | undefined,
   launcher?: Launcher,
 ): readonly string[] {
   const asRoot = `${launcher?.('v2') ?? 'etcdctl'} -u root`;
-  const open = entriesOf(guest ?? allKeys);
-  const revokes = open.map(
+  const guestGrants = groupByPattern(guest ?? allKeys);
+  const revokeCommands = guestGrants.map(
     ({ pattern, accesses }) =>
       `${asRoot} role revoke guest --path ${shellWord(pattern)} --${accesses.join('')}`,
   );
-  if (why !== undefined) {
-    const commands = [...enabling('v2', launcher), ...revokes];
-    return [advice(`all v2 keys remain unprotected: ${why}`, commands)];
+  if (disabledReason !== undefined) {
+    const commands = [...enableAuthCommands('v2', launcher), ...revokeCommands];
+    return [formatAdvice(`all v2 keys remain unprotected: ${disabledReason}`, commands)];
   }
   if (guest === undefined) {
-    const what =
+    const problem =
       'the v2 keys that the guest role can access remain unprotected (all keys, unless you ' +
       'changed that role)';
-    return [`${what}. To list them:\n  ${asRoot} role get guest\n${protection(revokes)}`];
+    return [
+      `${problem}. To list them:\n  ${asRoot} role get guest\n${formatProtectCommands(revokeCommands)}`,
+    ];
   }
-  if (open.length === 0) return [];
-  const keys = open.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
+  if (guestGrants.length === 0) return [];
+  const keys = guestGrants.map(({ pattern, accesses }) => `${pattern} (${accesses.join(', ')})`);
   return [
-    advice(`these v2 keys remain accessible through the guest role: ${keys.join(', ')}`, revokes),
+    formatAdvice(
+      `these v2 keys remain accessible through the guest role: ${keys.join(', ')}`,
+      revokeCommands,
+    ),
   ];
 }
 
 /** `disabledReason` says why authentication remains off in v3, if it does. */
-export function v3Warnings(why: string | undefined, launcher?: Launcher): readonly string[] {
-  if (why === undefined) return [];
-  const members = 'Members can be changed through v3 without a password, as in etcd 3.4';
-  const what = `all v3 keys remain unprotected: ${why}. ${members}`;
-  return [advice(what, enabling('v3', launcher))];
+export function v3Warnings(
+  disabledReason: string | undefined,
+  launcher?: Launcher,
+): readonly string[] {
+  if (disabledReason === undefined) return [];
+  const membersNote = 'Members can be changed through v3 without a password, as in etcd 3.4';
+  const problem = `all v3 keys remain unprotected: ${disabledReason}. ${membersNote}`;
+  return [formatAdvice(problem, enableAuthCommands('v3', launcher))];
 }
 
 /**
@@ -99,19 +107,23 @@ export async function openKeyWarnings(
   etcdctl: string,
 ): Promise<readonly string[]> {
   const launcher = launcherOf(etcdctl);
-  const why = 'ETCDCTL_API is set';
-  const ofV2 = async (): Promise<readonly string[]> => {
+  const disabledReason = 'ETCDCTL_API is set';
+  const checkV2 = async (): Promise<readonly string[]> => {
     if (await clients.v2.auth.isEnabled()) return v2Warnings(undefined, undefined, launcher);
-    return v2Warnings(api === 'v2' ? undefined : why, await guestPermissions(clients.v2), launcher);
+    return v2Warnings(
+      api === 'v2' ? undefined : disabledReason,
+      await guestPermissions(clients.v2),
+      launcher,
+    );
   };
-  const ofV3 = async (): Promise<readonly string[]> => {
+  const checkV3 = async (): Promise<readonly string[]> => {
     if (api === 'v3' || clients.v3 === undefined) return [];
     await clients.v3.get('health');
-    return v3Warnings(why, launcher);
+    return v3Warnings(disabledReason, launcher);
   };
   const warnings = await Promise.all([
-    ofV2().catch((error: unknown) => uncheckedWarnings('v2', error)),
-    ofV3().catch((error: unknown) => uncheckedWarnings('v3', error)),
+    checkV2().catch((error: unknown) => uncheckedWarnings('v2', error)),
+    checkV3().catch((error: unknown) => uncheckedWarnings('v3', error)),
   ]);
   return warnings.flat();
 }
@@ -126,23 +138,25 @@ function uncheckedWarnings(api: Api, error: unknown): readonly string[] {
   return [`${api} keys may remain unprotected: could not check that API: ${errorText(error)}`];
 }
 
-function entriesOf(
+function groupByPattern(
   permissions: Permissions,
 ): readonly { readonly pattern: string; readonly accesses: readonly string[] }[] {
   return [...new Set([...permissions.read, ...permissions.write])].map((pattern) => ({
     pattern,
-    accesses: (['read', 'write'] as const).filter((one) => permissions[one].includes(pattern)),
+    accesses: (['read', 'write'] as const).filter((access) =>
+      permissions[access].includes(pattern),
+    ),
   }));
 }
 
-function enabling(api: Api, launcher = plain): readonly string[] {
+function enableAuthCommands(api: Api, launcher = defaultLauncher): readonly string[] {
   return [`${launcher(api)} user add root`, `${launcher(api)} auth enable`];
 }
 
-function advice(what: string, commands: readonly string[]): string {
-  return `${what}. ${protection(commands)}`;
+function formatAdvice(problem: string, commands: readonly string[]): string {
+  return `${problem}. ${formatProtectCommands(commands)}`;
 }
 
-function protection(commands: readonly string[]): string {
+function formatProtectCommands(commands: readonly string[]): string {
   return ['To protect them:', ...commands].join('\n  ');
 }

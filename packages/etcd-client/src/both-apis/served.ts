@@ -5,7 +5,7 @@ import type { Attempt, EtcdClientOptions } from '../client.js';
 import { ClientError } from '../errors.js';
 import { Etcd3ApiError } from '../v3/errors.js';
 
-const unimplemented = 12;
+const grpcUnimplemented = 12;
 
 /**
  * Whether the server reports version 3 or later. This is checked before a v3 call, because a client
@@ -25,7 +25,7 @@ export async function reportsV3(options: EtcdClientOptions, signal: AbortSignal)
 
 /** Whether a call failed because the server lacks its API, or the JSON gateway of the v3 API. */
 export function isUnserved(error: unknown): boolean {
-  if (error instanceof Etcd3ApiError) return error.status === unimplemented;
+  if (error instanceof Etcd3ApiError) return error.status === grpcUnimplemented;
   if (!(error instanceof ClientError)) return false;
   const attempts = (error.details['attempts'] ?? []) as readonly Attempt[];
   return attempts.some(({ lacksApi }) => lacksApi === true);

@@ -14,11 +14,11 @@ const accesses = ['read', 'write'] as const;
 export class V2Accounts implements Accounts {
   readonly api = 'v2';
   readonly #client: EtcdClient;
-  readonly #limits: CallOptions;
+  readonly #callOptions: CallOptions;
 
   constructor(options: EtcdClientOptions, signal: AbortSignal) {
     this.#client = new EtcdClient({ ...options, rounds: 1 });
-    this.#limits = { signal };
+    this.#callOptions = { signal };
   }
 
   async isServed(): Promise<boolean> {
@@ -34,7 +34,7 @@ export class V2Accounts implements Accounts {
   async checkAccess(): Promise<void> {
     // A member serves accounts from its local store, which is up to date after a quorum read.
     await this.#client.keys
-      .get('/_quorum', { ...this.#limits, quorum: true })
+      .get('/_quorum', { ...this.#callOptions, quorum: true })
       .catch((error: unknown) => {
         if (!isEtcdError(error, 100) && !isEtcdError(error, 110)) throw error;
       });
@@ -50,7 +50,7 @@ export class V2Accounts implements Accounts {
   async apply(change: Change): Promise<Outcome> {
     const { auth } = this.#client;
     const name = 'user' in change ? change.user : 'role' in change ? change.role : '';
-    if (!fitsInPath(name)) return skipped(`"${name}" is not a valid name there`);
+    if (!isValidPathSegment(name)) return skipped(`"${name}" is not a valid name there`);
     switch (change.kind) {
       case 'add user':
       case 'set password':
@@ -58,45 +58,47 @@ export class V2Accounts implements Accounts {
         if (change.kind === 'set password' && !(await this.users()).includes(name)) {
           return skipped(`it has no user ${name}`);
         }
-        await auth.setPassword(name, change.password, this.#limits);
+        await auth.setPassword(name, change.password, this.#callOptions);
         return changed;
       case 'remove user':
-        return this.#attempt(auth.removeUser(name, this.#limits));
+        return this.#applyIgnoringConflict(auth.removeUser(name, this.#callOptions));
       case 'grant roles':
       case 'revoke roles':
         return this.#changeRoles(change);
       case 'add role':
-        return name === rootName ? unchanged : this.#attempt(auth.addRole(name, this.#limits));
+        return name === rootName
+          ? unchanged
+          : this.#applyIgnoringConflict(auth.addRole(name, this.#callOptions));
       case 'remove role':
         return name === rootName ? unchanged : this.#removeRole(name);
       case 'set permission':
         return this.#setPermission(change);
       case 'enable':
         if (!(await this.users()).includes(rootName)) return skipped('it has no user root');
-        return this.#attempt(auth.enable(this.#limits));
+        return this.#applyIgnoringConflict(auth.enable(this.#callOptions));
       case 'disable':
-        return this.#attempt(auth.disable(this.#limits));
+        return this.#applyIgnoringConflict(auth.disable(this.#callOptions));
     }
   }
 
   isEnabled(): Promise<boolean> {
-    return this.#client.auth.isEnabled(this.#limits);
+    return this.#client.auth.isEnabled(this.#callOptions);
   }
 
   async users(): Promise<readonly string[]> {
-    return (await this.#client.auth.users(this.#limits)).map(({ name }) => name);
+    return (await this.#client.auth.users(this.#callOptions)).map(({ name }) => name);
   }
 
   async roles(): Promise<readonly string[]> {
-    return (await this.#client.auth.roles(this.#limits)).map(({ name }) => name);
+    return (await this.#client.auth.roles(this.#callOptions)).map(({ name }) => name);
   }
 
   async rolesOf(user: string): Promise<readonly string[]> {
-    return (await this.#client.auth.user(user, this.#limits)).roles;
+    return (await this.#client.auth.user(user, this.#callOptions)).roles;
   }
 
   async grantsOf(role: string): Promise<readonly Grant[]> {
-    const { permissions } = await this.#client.auth.role(role, this.#limits);
+    const { permissions } = await this.#client.auth.role(role, this.#callOptions);
     return accesses.flatMap((access) =>
       permissions[access].map((pattern) => ({ access, text: pattern, pattern })),
     );
@@ -104,21 +106,21 @@ export class V2Accounts implements Accounts {
 
   /** Whether some, but not all, of the roles or access types in `change` are already granted. */
   async hasPartOf(change: Change): Promise<boolean> {
-    let held: readonly boolean[] = [];
+    let isGrantedByPart: readonly boolean[] = [];
     if ('roles' in change) {
       const roles = (await unlessMissing(this, this.rolesOf(change.user))) ?? [];
-      held = change.roles.map((role) => roles.includes(role));
+      isGrantedByPart = change.roles.map((role) => roles.includes(role));
     } else if (change.kind === 'set permission' && change.read === change.write) {
       const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
-      held = accesses.map((access) =>
-        grants.some((one) => one.access === access && one.pattern === change.pattern),
+      isGrantedByPart = accesses.map((access) =>
+        grants.some((grant) => grant.access === access && grant.pattern === change.pattern),
       );
     }
-    return held.includes(true) && held.includes(false);
+    return isGrantedByPart.includes(true) && isGrantedByPart.includes(false);
   }
 
   guestPermissions(): Promise<Permissions> {
-    return guestPermissions(this.#client, this.#limits);
+    return guestPermissions(this.#client, this.#callOptions);
   }
 
   close(): void {
@@ -127,22 +129,26 @@ export class V2Accounts implements Accounts {
 
   async #changeRoles({ kind, user, roles }: RolesChange): Promise<Outcome> {
     const { auth } = this.#client;
-    const held = await unlessMissing(this, this.rolesOf(user));
+    const currentRoles = await unlessMissing(this, this.rolesOf(user));
     if (kind === 'revoke roles') {
       // The user root has the role root by definition.
-      const isKept = (role: string): boolean => user === rootName && role === rootName;
-      const revoked = roles.filter((role) => held?.includes(role) === true && !isKept(role));
+      const isPermanent = (role: string): boolean => user === rootName && role === rootName;
+      const revoked = roles.filter(
+        (role) => currentRoles?.includes(role) === true && !isPermanent(role),
+      );
       if (revoked.length === 0) return unchanged;
-      return this.#attempt(auth.revokeRoles(user, revoked, this.#limits));
+      return this.#applyIgnoringConflict(auth.revokeRoles(user, revoked, this.#callOptions));
     }
-    if (held === undefined) return skipped(`it has no user ${user}`);
-    const known = await this.roles();
-    const granted = roles.filter((role) => known.includes(role) && !held.includes(role));
+    if (currentRoles === undefined) return skipped(`it has no user ${user}`);
+    const existingRoles = await this.roles();
+    const granted = roles.filter(
+      (role) => existingRoles.includes(role) && !currentRoles.includes(role),
+    );
     const outcome =
       granted.length === 0
         ? unchanged
-        : await this.#attempt(auth.grantRoles(user, granted, this.#limits));
-    const missing = roles.find((role) => !known.includes(role));
+        : await this.#applyIgnoringConflict(auth.grantRoles(user, granted, this.#callOptions));
+    const missing = roles.find((role) => !existingRoles.includes(role));
     return missing === undefined ? outcome : { ...outcome, skipped: `it has no role ${missing}` };
   }
 
@@ -152,16 +158,16 @@ export class V2Accounts implements Accounts {
    */
   async #removeRole(role: string): Promise<Outcome> {
     const { auth } = this.#client;
-    for (const { name, roles } of await auth.users(this.#limits)) {
-      if (roles.includes(role)) await auth.revokeRoles(name, [role], this.#limits);
+    for (const { name, roles } of await auth.users(this.#callOptions)) {
+      if (roles.includes(role)) await auth.revokeRoles(name, [role], this.#callOptions);
     }
-    return this.#attempt(auth.removeRole(role, this.#limits));
+    return this.#applyIgnoringConflict(auth.removeRole(role, this.#callOptions));
   }
 
   async #setPermission(change: PermissionChange): Promise<Outcome> {
     const { role, pattern } = change;
     const isGrant = change.read === true || change.write === true;
-    const skip = (why: string): Outcome => (isGrant ? skipped(why) : unchanged);
+    const skip = (reason: string): Outcome => (isGrant ? skipped(reason) : unchanged);
     if (role === rootName) return unchanged;
     if (role === guestName) return skip('its role guest applies to requests without credentials');
     if (pattern === undefined) return skip('its permissions cover one key or one prefix');
@@ -169,22 +175,24 @@ export class V2Accounts implements Accounts {
     if (grants === undefined) return skip(`it has no role ${role}`);
     let outcome = unchanged;
     for (const access of accesses) {
-      const has = grants.some((one) => one.access === access && one.pattern === pattern);
-      if ((change[access] ?? has) === has) continue;
+      const isGranted = grants.some(
+        (grant) => grant.access === access && grant.pattern === pattern,
+      );
+      if ((change[access] ?? isGranted) === isGranted) continue;
       const permissions = { read: [], write: [], [access]: [pattern] };
-      await this.#client.auth[has ? 'revoke' : 'grant'](role, permissions, this.#limits);
+      await this.#client.auth[isGranted ? 'revoke' : 'grant'](role, permissions, this.#callOptions);
       outcome = changed;
     }
     return outcome;
   }
 
-  async #attempt(request: Promise<void>): Promise<Outcome> {
-    const done = request.then(() => changed);
-    return (await unlessMissing(this, done)) ?? unchanged;
+  async #applyIgnoringConflict(request: Promise<void>): Promise<Outcome> {
+    const outcome = request.then(() => changed);
+    return (await unlessMissing(this, outcome)) ?? unchanged;
   }
 }
 
 /** v2 puts a user or role name in the last segment of the URL path. */
-function fitsInPath(name: string): boolean {
+function isValidPathSegment(name: string): boolean {
   return !name.includes('/') && name !== '.' && name !== '..';
 }

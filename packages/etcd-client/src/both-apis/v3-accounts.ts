@@ -21,16 +21,16 @@ const stateConflicts = [
 ];
 
 /** Enables authentication. If the user root lacks the role root, grants it first. */
-export async function enableAuth(caller: Etcd3Caller, limits: CallOptions): Promise<void> {
+export async function enableAuth(caller: Etcd3Caller, callOptions: CallOptions): Promise<void> {
   try {
-    await caller.call('authEnable', {}, limits);
+    await caller.call('authEnable', {}, callOptions);
   } catch (error) {
     if (!isEtcd3Failure(error, failures.rootRoleMissing)) throw error;
-    await caller.call('roleAdd', { name: rootName }, limits).catch((refused: unknown) => {
-      if (!isEtcd3Failure(refused, failures.roleExists)) throw refused;
+    await caller.call('roleAdd', { name: rootName }, callOptions).catch((addError: unknown) => {
+      if (!isEtcd3Failure(addError, failures.roleExists)) throw addError;
     });
-    await caller.call('userGrantRole', { user: rootName, role: rootName }, limits);
-    await caller.call('authEnable', {}, limits);
+    await caller.call('userGrantRole', { user: rootName, role: rootName }, callOptions);
+    await caller.call('authEnable', {}, callOptions);
   }
 }
 
@@ -40,18 +40,18 @@ export class V3Accounts implements Accounts {
   lacksGateway = false;
   readonly #options: EtcdClientOptions;
   readonly #caller: Etcd3Caller;
-  readonly #limits: { readonly signal: AbortSignal };
+  readonly #callOptions: { readonly signal: AbortSignal };
 
   constructor(options: EtcdClientOptions, signal: AbortSignal) {
     this.#options = options;
     this.#caller = new Etcd3Caller(options);
-    this.#limits = { signal };
+    this.#callOptions = { signal };
   }
 
   async isServed(): Promise<boolean> {
-    if (!(await reportsV3(this.#options, this.#limits.signal))) return false;
+    if (!(await reportsV3(this.#options, this.#callOptions.signal))) return false;
     this.lacksGateway = await this.#caller
-      .call('status', {}, this.#limits)
+      .call('status', {}, this.#callOptions)
       .then(() => false, isUnserved);
     return !this.lacksGateway;
   }
@@ -65,7 +65,7 @@ export class V3Accounts implements Accounts {
   }
 
   async apply(change: Change): Promise<Outcome> {
-    const [caller, limits] = [this.#caller, this.#limits];
+    const [caller, callOptions] = [this.#caller, this.#callOptions];
     switch (change.kind) {
       case 'add user':
       case 'set password': {
@@ -75,44 +75,51 @@ export class V3Accounts implements Accounts {
         // In v2, adding an existing user changes the password. Do the same in v3 for a user that
         // exists in both APIs.
         const exists = (await this.users()).includes(change.user);
-        if (exists) await caller.call('userChangePassword', request, limits);
+        if (exists) await caller.call('userChangePassword', request, callOptions);
         else if (change.kind === 'set password') return skipped(`it has no user ${change.user}`);
-        else await caller.call('userAdd', { ...request, options: { noPassword: false } }, limits);
+        else
+          await caller.call('userAdd', { ...request, options: { noPassword: false } }, callOptions);
         return changed;
       }
       case 'remove user':
-        return this.#attempt(caller.call('userDelete', { name: change.user }, limits));
+        return this.#applyIgnoringConflict(
+          caller.call('userDelete', { name: change.user }, callOptions),
+        );
       case 'grant roles':
       case 'revoke roles':
         return this.#changeRoles(change);
       case 'add role':
-        return this.#attempt(caller.call('roleAdd', { name: change.role }, limits));
+        return this.#applyIgnoringConflict(
+          caller.call('roleAdd', { name: change.role }, callOptions),
+        );
       case 'remove role':
-        return this.#attempt(caller.call('roleDelete', { role: change.role }, limits));
+        return this.#applyIgnoringConflict(
+          caller.call('roleDelete', { role: change.role }, callOptions),
+        );
       case 'set permission':
         return this.#setPermission(change);
       case 'enable':
         if (await this.isEnabled()) return unchanged;
         if (!(await this.users()).includes(rootName)) return skipped('it has no user root');
-        await enableAuth(caller, limits);
+        await enableAuth(caller, callOptions);
         return changed;
       case 'disable':
         if (!(await this.isEnabled())) return unchanged;
-        await caller.call('authDisable', {}, limits);
+        await caller.call('authDisable', {}, callOptions);
         return changed;
     }
   }
 
   async isEnabled(): Promise<boolean> {
     try {
-      return (await this.#caller.call('authStatus', {}, this.#limits)).enabled;
+      return (await this.#caller.call('authStatus', {}, this.#callOptions)).enabled;
     } catch (error) {
       if (!isUnserved(error)) throw error;
     }
     // etcd 3.4 has no AuthStatus call. The error that it returns for a login with an empty name
     // reveals the status.
     try {
-      await this.#caller.call('authenticate', {}, this.#limits);
+      await this.#caller.call('authenticate', {}, this.#callOptions);
     } catch (error) {
       if (isEtcd3Failure(error, failures.authNotEnabled)) return false;
       if (!isEtcd3Failure(error, failures.authenticationFailed)) throw error;
@@ -121,34 +128,36 @@ export class V3Accounts implements Accounts {
   }
 
   async users(): Promise<readonly string[]> {
-    return (await this.#caller.call('userList', {}, this.#limits)).users;
+    return (await this.#caller.call('userList', {}, this.#callOptions)).users;
   }
 
   async roles(): Promise<readonly string[]> {
-    return (await this.#caller.call('roleList', {}, this.#limits)).roles;
+    return (await this.#caller.call('roleList', {}, this.#callOptions)).roles;
   }
 
   async rolesOf(user: string): Promise<readonly string[]> {
-    return (await this.#caller.call('userGet', { name: user }, this.#limits)).roles;
+    return (await this.#caller.call('userGet', { name: user }, this.#callOptions)).roles;
   }
 
   async grantsOf(role: string): Promise<readonly Grant[]> {
-    const { perm } = await this.#caller.call('roleGet', { role }, this.#limits);
-    return perm.flatMap((one) =>
+    const { perm } = await this.#caller.call('roleGet', { role }, this.#callOptions);
+    return perm.flatMap((permission) =>
       (['read', 'write'] as const)
-        .filter((access) => allows(one.permType, access))
-        .map((access) => ({ access, text: rangeText(one), pattern: patternOf(one) })),
+        .filter((access) => allows(permission.permType, access))
+        .map((access) => ({ access, text: rangeText(permission), pattern: patternOf(permission) })),
     );
   }
 
   /** Returns `change` without any revocation of an access that another range with the same pattern still grants. */
   async keepingHeld(change: PermissionChange): Promise<PermissionChange> {
     const grants = (await unlessMissing(this, this.grantsOf(change.role))) ?? [];
-    const wanted = (access: Grant['access']): boolean | undefined => {
-      const isHeld = grants.some((one) => one.access === access && one.pattern === change.pattern);
-      return change[access] === false && isHeld ? undefined : change[access];
+    const resolveAccess = (access: Grant['access']): boolean | undefined => {
+      const isGranted = grants.some(
+        (grant) => grant.access === access && grant.pattern === change.pattern,
+      );
+      return change[access] === false && isGranted ? undefined : change[access];
     };
-    return { ...change, read: wanted('read'), write: wanted('write') };
+    return { ...change, read: resolveAccess('read'), write: resolveAccess('write') };
   }
 
   close(): void {
@@ -156,62 +165,62 @@ export class V3Accounts implements Accounts {
   }
 
   async #changeRoles({ kind, user, roles }: RolesChange): Promise<Outcome> {
-    const [caller, limits] = [this.#caller, this.#limits];
+    const [caller, callOptions] = [this.#caller, this.#callOptions];
     const isGrant = kind === 'grant roles';
-    const held = await unlessMissing(this, this.rolesOf(user));
-    if (held === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
+    const currentRoles = await unlessMissing(this, this.rolesOf(user));
+    if (currentRoles === undefined) return isGrant ? skipped(`it has no user ${user}`) : unchanged;
     let outcome = unchanged;
-    for (const role of roles.filter((one) => held.includes(one) !== isGrant)) {
+    for (const role of roles.filter((name) => currentRoles.includes(name) !== isGrant)) {
       // As in v2, the user root always keeps the role root, and that role needs no `role add`.
       if (!isGrant && user === rootName && role === rootName) continue;
       if (isGrant && role === rootName) await this.apply({ kind: 'add role', role });
-      const attempt = await this.#attempt(
+      const result = await this.#applyIgnoringConflict(
         isGrant
-          ? caller.call('userGrantRole', { user, role }, limits)
-          : caller.call('userRevokeRole', { name: user, role }, limits),
+          ? caller.call('userGrantRole', { user, role }, callOptions)
+          : caller.call('userRevokeRole', { name: user, role }, callOptions),
       );
-      if (attempt.changed) outcome = { ...outcome, changed: true };
+      if (result.changed) outcome = { ...outcome, changed: true };
       else if (isGrant) outcome = { ...outcome, skipped: `it has no role ${role}` };
     }
     return outcome;
   }
 
-  async #setPermission({ role, pattern, ...wanted }: PermissionChange): Promise<Outcome> {
-    const [caller, limits] = [this.#caller, this.#limits];
+  async #setPermission({ role, pattern, ...requested }: PermissionChange): Promise<Outcome> {
+    const [caller, callOptions] = [this.#caller, this.#callOptions];
     // v3 grants nothing to requests without credentials.
     if (role === guestName || pattern === undefined) return unchanged;
-    const found = await unlessMissing(this, caller.call('roleGet', { role }, limits));
-    const isGrant = wanted.read === true || wanted.write === true;
-    if (found === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
-    const exact = rangeOfPattern(pattern);
+    const roleInfo = await unlessMissing(this, caller.call('roleGet', { role }, callOptions));
+    const isGrant = requested.read === true || requested.write === true;
+    if (roleInfo === undefined) return isGrant ? skipped(`it has no role ${role}`) : unchanged;
+    const exactRange = rangeOfPattern(pattern);
     // "app/" and "/app/" map to the same pattern. A revoke must cover both ranges, but a grant must
     // not widen the other one.
-    const held = found.perm.filter((one) =>
+    const matching = roleInfo.perm.filter((permission) =>
       isGrant
-        ? one.key === exact.key && one.rangeEnd === exact.rangeEnd
-        : patternOf(one) === pattern,
+        ? permission.key === exactRange.key && permission.rangeEnd === exactRange.rangeEnd
+        : patternOf(permission) === pattern,
     );
-    const ranges = held.length > 0 ? held : [{ ...exact, permType: undefined }];
+    const ranges = matching.length > 0 ? matching : [{ ...exactRange, permType: undefined }];
     let outcome = unchanged;
-    for (const { key, rangeEnd, permType: before } of ranges) {
-      const permType = permTypeOf(
-        wanted.read ?? allows(before, 'read'),
-        wanted.write ?? allows(before, 'write'),
+    for (const { key, rangeEnd, permType: oldPermType } of ranges) {
+      const permType = toPermType(
+        requested.read ?? allows(oldPermType, 'read'),
+        requested.write ?? allows(oldPermType, 'write'),
       );
-      if (permType === before) continue;
+      if (permType === oldPermType) continue;
       await (permType === undefined
-        ? caller.call('roleRevokePermission', { role, key, rangeEnd }, limits)
+        ? caller.call('roleRevokePermission', { role, key, rangeEnd }, callOptions)
         : caller.call(
             'roleGrantPermission',
             { name: role, perm: { permType, key, rangeEnd } },
-            limits,
+            callOptions,
           ));
       outcome = changed;
     }
     return outcome;
   }
 
-  async #attempt(request: Promise<object>): Promise<Outcome> {
+  async #applyIgnoringConflict(request: Promise<object>): Promise<Outcome> {
     return (await unlessMissing(this, request)) === undefined ? unchanged : changed;
   }
 }
@@ -220,7 +229,7 @@ export function allows(permType: number | undefined, access: Grant['access']): b
   return permType === permTypes.readWrite || permType === permTypes[access];
 }
 
-function permTypeOf(read: boolean, write: boolean): number | undefined {
+function toPermType(read: boolean, write: boolean): number | undefined {
   if (read) return write ? permTypes.readWrite : permTypes.read;
   return write ? permTypes.write : undefined;
 }

@@ -2,8 +2,8 @@
 // use.
 import { rawText, rawTextBytes } from '@corral/kit';
 
-export function bytesOf(word: string): string {
-  return rawTextBytes(word).toString('latin1');
+export function bytesOf(text: string): string {
+  return rawTextBytes(text).toString('latin1');
 }
 
 export function textOf(bytes: string): string {

@@ -19,15 +19,15 @@ export async function discover(
     ['etcd-client-ssl', 'https'],
     ['etcd-client', 'http'],
   ] as const) {
-    const asked = `_${name}${suffix}._tcp.${domain}`;
+    const srvName = `_${name}${suffix}._tcp.${domain}`;
     try {
-      for (const { name: target, port } of await resolve(asked)) {
+      for (const { name: target, port } of await resolve(srvName)) {
         const host = target.replace(/\.$/, '');
         endpoints.push(`${scheme}://${bracketed(host)}:${port}`);
       }
     } catch (error) {
-      const unknown = ['ENOTFOUND', 'ENODATA'].includes(systemErrorCode(error) ?? '');
-      failures.push(`lookup ${asked}: ${unknown ? 'no such host' : errorMessage(error)}`);
+      const isNotFound = ['ENOTFOUND', 'ENODATA'].includes(systemErrorCode(error) ?? '');
+      failures.push(`lookup ${srvName}: ${isNotFound ? 'no such host' : errorMessage(error)}`);
     }
   }
   if (failures.length === 2) throw new Error(`dns lookup errors: ${failures.join(' and ')}`);

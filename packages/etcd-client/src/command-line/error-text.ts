@@ -9,10 +9,10 @@ export function errorText(error: unknown): string {
   const { message } = error.details;
   if (typeof message === 'string') return message;
   if (error.code !== 'E_NO_ENDPOINT' || !('attempts' in error.details)) return error.message;
-  const [said] = attemptsOf(error).flatMap(({ cause }) =>
+  const [firstCause] = attemptsOf(error).flatMap(({ cause }) =>
     typeof cause === 'string' ? [cause] : [],
   );
-  return said === undefined ? 'context deadline exceeded' : wordsOf(said);
+  return firstCause === undefined ? 'context deadline exceeded' : extractMessage(firstCause);
 }
 
 /**
@@ -21,11 +21,11 @@ export function errorText(error: unknown): string {
  */
 export function reasonsOf(error: unknown): readonly string[] {
   const reasons = attemptsOf(error).map(({ endpoint, cause }) => {
-    return { endpoint, why: wordsOf(errorMessage(cause)) };
+    return { endpoint, why: extractMessage(errorMessage(cause)) };
   });
-  const said = errorText(error);
-  if (reasons.every(({ why }) => why === said)) return [];
-  return reasons.map(({ endpoint, why }) => `${endpoint}: ${why}`);
+  const summary = errorText(error);
+  if (reasons.every(({ why: reason }) => reason === summary)) return [];
+  return reasons.map(({ endpoint, why: reason }) => `${endpoint}: ${reason}`);
 }
 
 function attemptsOf(error: unknown): readonly Attempt[] {
@@ -34,6 +34,6 @@ function attemptsOf(error: unknown): readonly Attempt[] {
 }
 
 /** Extracts the message from a status line with the gateway's JSON error. Other text is returned unchanged. */
-function wordsOf(said: string): string {
-  return /"message":"((?:[^"\\]|\\.)*)"/.exec(said)?.[1] ?? said;
+function extractMessage(text: string): string {
+  return /"message":"((?:[^"\\]|\\.)*)"/.exec(text)?.[1] ?? text;
 }

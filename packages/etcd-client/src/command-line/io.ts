@@ -30,7 +30,7 @@ export type Io = {
    * Runs a program and resolves to its exit code, or to the negated number of the signal that
    * killed it. Rejects if the program cannot be started.
    */
-  readonly runProgram: (words: readonly string[], options: ProgramOptions) => Promise<number>;
+  readonly runProgram: (argv: readonly string[], options: ProgramOptions) => Promise<number>;
 };
 
 export type ProgramOptions = {

@@ -6,34 +6,34 @@ import { errorMessage, hasRawBytes, ownWords, rawTextBytes, startableWords } fro
 import type { Io, ProgramOptions } from './io.js';
 import { foundProgram } from './store-program.js';
 
-export type OwnProcess = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
+export type ProcessIo = Pick<Io, 'stdout' | 'stderr' | 'runProgram'> & {
   /**
    * Returns the command-line arguments. If they cannot be recovered exactly, prints an error
    * followed by `advice` and returns undefined.
    */
-  readonly givenWords: (how: string) => readonly string[] | undefined;
+  readonly givenWords: (advice: string) => readonly string[] | undefined;
 };
 
 export function ownProcess({
-  argv: [, started = ''],
+  argv: [, scriptPath = ''],
   env,
-}: Pick<NodeJS.Process, 'argv' | 'env'>): OwnProcess {
+}: Pick<NodeJS.Process, 'argv' | 'env'>): ProcessIo {
   const stderr = (text: string): void => void process.stderr.write(rawTextBytes(text));
   return {
     stdout: (text) =>
       void process.stdout.write(typeof text === 'string' ? rawTextBytes(text) : text),
     stderr,
-    runProgram(words, options) {
-      const [name = '', ...rest] = words;
+    runProgram(argv, options) {
+      const [name = '', ...rest] = argv;
       // In the store's image, the entry script is not in the same directory as the programs.
-      const found = foundProgram(name, dirname(started), import.meta.dirname);
-      return runProgram([...found, ...rest], env, options);
+      const command = foundProgram(name, dirname(scriptPath), import.meta.dirname);
+      return runProgram([...command, ...rest], env, options);
     },
-    givenWords(how) {
+    givenWords(advice) {
       try {
         return ownWords();
       } catch (error) {
-        stderr(`Error: ${errorMessage(error)}. ${how}\n`);
+        stderr(`Error: ${errorMessage(error)}. ${advice}\n`);
         return undefined;
       }
     },
@@ -41,17 +41,18 @@ export function ownProcess({
 }
 
 function runProgram(
-  words: readonly string[],
+  argv: readonly string[],
   env: NodeJS.ProcessEnv,
   { variables = {}, background = false }: ProgramOptions,
 ): Promise<number> {
   // Like arguments, variables may contain bytes that Node cannot pass to a child, so set those
   // through `env`.
-  const raw = Object.entries(variables).filter(([, value]) => hasRawBytes(value));
-  const setting = raw.length === 0 ? [] : ['env', ...raw.map((one) => one.join('='))];
-  const [program = '', ...more] = startableWords([...setting, ...words]);
+  const rawVariables = Object.entries(variables).filter(([, value]) => hasRawBytes(value));
+  const envPrefix =
+    rawVariables.length === 0 ? [] : ['env', ...rawVariables.map((variable) => variable.join('='))];
+  const [program = '', ...args] = startableWords([...envPrefix, ...argv]);
   return new Promise((resolve, reject) => {
-    const child = spawn(program, more, {
+    const child = spawn(program, args, {
       stdio: ['ignore', 'inherit', 'inherit'],
       env: { ...env, ...variables },
     });

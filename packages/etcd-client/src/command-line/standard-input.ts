@@ -8,18 +8,22 @@ import { endBy } from './own-process.js';
 export class StandardInput {
   #chunks: AsyncIterator<Buffer> | undefined;
   /** Input that has arrived but was not consumed yet, with one character per byte. */
-  #rest = '';
-  #isHidden = false;
+  #buffered = '';
+  #isEchoOff = false;
 
   /** Reads all remaining input. On a terminal, Ctrl-D ends the input. */
   async whole(): Promise<string> {
-    const chunks: Buffer[] = [Buffer.from(this.#rest, 'latin1')];
-    let size = this.#rest.length;
-    this.#rest = '';
-    for (let next = await this.#next(); next !== undefined; next = await this.#next()) {
-      size += next.length;
-      if (size > inputBytesMax) throw tooLarge('standard input');
-      chunks.push(next);
+    const chunks: Buffer[] = [Buffer.from(this.#buffered, 'latin1')];
+    let size = this.#buffered.length;
+    this.#buffered = '';
+    for (
+      let chunk = await this.#readChunk();
+      chunk !== undefined;
+      chunk = await this.#readChunk()
+    ) {
+      size += chunk.length;
+      if (size > inputBytesMax) throw tooLargeError('standard input');
+      chunks.push(chunk);
     }
     return rawText(Buffer.concat(chunks));
   }
@@ -29,23 +33,23 @@ export class StandardInput {
    * last line is dropped.
    */
   async *lines(): AsyncGenerator<string, void, undefined> {
-    while (await this.#hasLine()) yield this.#takeLine();
+    while (await this.#waitForLine()) yield this.#takeLine();
   }
 
   /** Reads the next line without its newline, or the remaining input if no newline follows. */
   async line(): Promise<string> {
-    await this.#hasLine();
+    await this.#waitForLine();
     return rawText(Buffer.from(this.#takeLine(), 'latin1'));
   }
 
   /** Reads a line without echoing it, and trims surrounding whitespace. */
   async password(prompt: string): Promise<string> {
-    this.#hide(true);
+    this.#setEchoOff(true);
     process.stdout.write(prompt);
     try {
       return (await this.line()).trim();
     } finally {
-      this.#hide(false);
+      this.#setEchoOff(false);
       process.stdout.write('\n');
     }
   }
@@ -55,23 +59,23 @@ export class StandardInput {
     if (this.#chunks !== undefined) process.stdin.destroy();
   }
 
-  async #hasLine(): Promise<boolean> {
+  async #waitForLine(): Promise<boolean> {
     // Only new input is searched, so that a long line takes linear time.
-    let end = this.#rest.indexOf('\n');
-    while (end < 0 && this.#rest.length <= inputBytesMax) {
-      const next = await this.#next();
-      if (next === undefined) return false;
-      const at = next.indexOf('\n');
-      if (at >= 0) end = this.#rest.length + at;
-      this.#rest += next.toString('latin1');
+    let lineEnd = this.#buffered.indexOf('\n');
+    while (lineEnd < 0 && this.#buffered.length <= inputBytesMax) {
+      const chunk = await this.#readChunk();
+      if (chunk === undefined) return false;
+      const newlineIndex = chunk.indexOf('\n');
+      if (newlineIndex >= 0) lineEnd = this.#buffered.length + newlineIndex;
+      this.#buffered += chunk.toString('latin1');
     }
-    if (end < 0 || end > inputBytesMax) throw tooLarge('a line of standard input');
+    if (lineEnd < 0 || lineEnd > inputBytesMax) throw tooLargeError('a line of standard input');
     return true;
   }
 
   #takeLine(): string {
-    const [line = ''] = this.#rest.split('\n', 1);
-    this.#rest = this.#rest.slice(line.length + 1);
+    const [line = ''] = this.#buffered.split('\n', 1);
+    this.#buffered = this.#buffered.slice(line.length + 1);
     return line;
   }
 
@@ -79,34 +83,34 @@ export class StandardInput {
    * Reads the next chunk. Handles termination signals meanwhile, because nothing else would end a
    * process that is waiting for user input.
    */
-  async #next(): Promise<Buffer | undefined> {
-    const end = (signal: NodeJS.Signals): void => {
-      if (this.#isHidden) process.stdout.write('\n');
-      this.#hide(false);
+  async #readChunk(): Promise<Buffer | undefined> {
+    const onSignal = (signal: NodeJS.Signals): void => {
+      if (this.#isEchoOff) process.stdout.write('\n');
+      this.#setEchoOff(false);
       endBy(signal);
     };
     const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-    for (const signal of signals) process.on(signal, end);
+    for (const signal of signals) process.on(signal, onSignal);
     try {
       this.#chunks ??= process.stdin[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
-      const next = await this.#chunks.next();
-      return next.done === true ? undefined : next.value;
+      const result = await this.#chunks.next();
+      return result.done === true ? undefined : result.value;
     } finally {
-      for (const signal of signals) process.off(signal, end);
+      for (const signal of signals) process.off(signal, onSignal);
     }
   }
 
-  #hide(isHidden: boolean): void {
-    if (!process.stdin.isTTY || isHidden === this.#isHidden) return;
+  #setEchoOff(isEchoOff: boolean): void {
+    if (!process.stdin.isTTY || isEchoOff === this.#isEchoOff) return;
     const stdio = ['inherit', 'ignore', 'ignore'] as const;
-    const { status } = spawnSync('stty', [isHidden ? '-echo' : 'echo'], { stdio: [...stdio] });
-    if (isHidden && status !== 0) {
+    const { status } = spawnSync('stty', [isEchoOff ? '-echo' : 'echo'], { stdio: [...stdio] });
+    if (isEchoOff && status !== 0) {
       throw new Error('cannot hide the password on this terminal: "stty -echo" failed');
     }
-    this.#isHidden = isHidden;
+    this.#isEchoOff = isEchoOff;
   }
 }
 
-function tooLarge(what: string): Error {
-  return new Error(`${what} is larger than the limit of ${describeLimit(inputBytesMax)}`);
+function tooLargeError(subject: string): Error {
+  return new Error(`${subject} is larger than the limit of ${describeLimit(inputBytesMax)}`);
 }

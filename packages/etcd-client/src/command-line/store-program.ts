@@ -9,8 +9,8 @@ export const storeProgram = 'etcd2';
 
 /** Formats the error for a store executable that cannot be started. `task` is a verb phrase such as "back up". */
 export function notStarted(task: string, error: unknown): string {
-  const why = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
-  return `cannot ${task}: ${why}. Put ${storeProgram} on PATH`;
+  const reason = `this requires the program ${storeProgram}, which cannot be started: ${errorMessage(error)}`;
+  return `cannot ${task}: ${reason}. Put ${storeProgram} on PATH`;
 }
 
 /**
@@ -20,11 +20,11 @@ export function notStarted(task: string, error: unknown): string {
  */
 export function foundProgram(
   name: string,
-  ...folders: readonly string[]
+  ...dirs: readonly string[]
 ): readonly [string, ...string[]] {
   if (name !== storeProgram) return [name];
-  for (const folder of folders) {
-    const command = join(folder, name);
+  for (const dir of dirs) {
+    const command = join(dir, name);
     if (isFile(command)) return [command];
     if (isFile(`${command}.mjs`)) return [process.execPath, `${command}.mjs`];
   }

@@ -12,14 +12,14 @@ import { splitUser } from '../command-line/connection.js';
 /** `both` is set when ETCDCTL_API does not select an API. */
 type AuthContext = CommandContext & { readonly both: BothAccounts | undefined };
 
-export async function runAuth(given: CommandContext): Promise<number> {
-  const { command } = given.parsed;
-  using both = given.isFree === true ? await openBoth(given) : undefined;
-  const context = { ...given, both };
+export async function runAuth(baseContext: CommandContext): Promise<number> {
+  const { command } = baseContext.parsed;
+  using both = baseContext.isFree === true ? await openBothAccounts(baseContext) : undefined;
+  const context = { ...baseContext, both };
   try {
     if (command.startsWith('user ')) await runUser(context, command.slice('user '.length));
     else if (command.startsWith('role ')) await runRole(context, command.slice('role '.length));
-    else await runSwitch(context);
+    else await runEnableOrDisable(context);
     return 0;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
@@ -30,7 +30,7 @@ export async function runAuth(given: CommandContext): Promise<number> {
   }
 }
 
-async function openBoth(context: CommandContext): Promise<BothAccounts> {
+async function openBothAccounts(context: CommandContext): Promise<BothAccounts> {
   const { BothAccounts } = await import('../both-apis/both-accounts.js');
   return new BothAccounts('v2', otherApiOptions(context), context);
 }
@@ -40,7 +40,7 @@ function apply({ both }: AuthContext, change: Change, request: () => Promise<voi
   return both === undefined ? request() : both.change(change, request);
 }
 
-async function runSwitch(context: AuthContext): Promise<void> {
+async function runEnableOrDisable(context: AuthContext): Promise<void> {
   const { client, parsed, stdout, limits } = context;
   refuseWords(parsed);
   const kind = parsed.command === 'auth enable' ? 'enable' : 'disable';
@@ -57,17 +57,17 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
     for (const name of names) stdout(`${name}\n`);
     return;
   }
-  const missing = 'Please provide a username\n';
+  const usageMessage = 'Please provide a username\n';
   if (command === 'grant' || command === 'revoke') {
-    const roles = wantedRoles(context);
-    const user = onlyWord(context, missing);
+    const roles = parseRolesFlag(context);
+    const user = requireSingleArg(context, usageMessage);
     await apply(context, { kind: `${command} roles`, user, roles }, () =>
       auth[`${command}Roles`](user, roles, limits()),
     );
     stdout(`User ${user} updated\n`);
     return;
   }
-  const name = onlyWord(context, missing);
+  const name = requireSingleArg(context, usageMessage);
   const setPassword = (
     kind: 'add user' | 'set password',
     user: string,
@@ -77,7 +77,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
   switch (command) {
     case 'add': {
       const { user, password } = splitUser(name);
-      await setPassword('add user', user, password ?? (await askNew(context)));
+      await setPassword('add user', user, password ?? (await promptNewPassword(context)));
       stdout(`User ${user} created\n`);
       return;
     }
@@ -94,7 +94,7 @@ async function runUser(context: AuthContext, command: string): Promise<void> {
       stdout(`User ${name} removed\n`);
       return;
     default:
-      await setPassword('set password', name, await askNew(context));
+      await setPassword('set password', name, await promptNewPassword(context));
       stdout('Password updated\n');
   }
 }
@@ -108,10 +108,10 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
     for (const name of names) stdout(`${name}\n`);
     return;
   }
-  const missing = 'Please provide a role name\n';
+  const usageMessage = 'Please provide a role name\n';
   if (command === 'grant' || command === 'revoke') {
-    const permissions = wantedPermissions(context);
-    const role = onlyWord(context, missing);
+    const permissions = parsePermissionFlags(context);
+    const role = requireSingleArg(context, usageMessage);
     const [pattern] = [...permissions.read, ...permissions.write];
     const [read, write] = [permissions.read, permissions.write].map((patterns) =>
       patterns.length === 0 ? undefined : command === 'grant',
@@ -122,7 +122,7 @@ async function runRole(context: AuthContext, command: string): Promise<void> {
     stdout(`Role ${role} updated\n`);
     return;
   }
-  const role = onlyWord(context, missing);
+  const role = requireSingleArg(context, usageMessage);
   switch (command) {
     case 'add':
       await apply(context, { kind: 'add role', role }, () => addRole(context, role));
@@ -170,16 +170,16 @@ function renderRole(name: string, { read, write }: Permissions): string {
  * Also accepts a comma-separated list, as the 2.3 guide shows it. The original etcdctl treats "a,b"
  * as one role.
  */
-function wantedRoles({ parsed }: CommandContext): readonly string[] {
-  const given = parsed.flags.get('roles') ?? [];
-  const roles = given.flatMap((one) => one.split(',')).filter((role) => role !== '');
+function parseRolesFlag({ parsed }: CommandContext): readonly string[] {
+  const values = parsed.flags.get('roles') ?? [];
+  const roles = values.flatMap((value) => value.split(',')).filter((role) => role !== '');
   if (roles.length === 0) {
     throw new EtcdctlExit(1, 'No roles specified; please use `--roles`\n');
   }
   return roles;
 }
 
-function wantedPermissions({ parsed: { flags } }: CommandContext): {
+function parsePermissionFlags({ parsed: { flags } }: CommandContext): {
   readonly read: readonly string[];
   readonly write: readonly string[];
 } {
@@ -188,21 +188,21 @@ function wantedPermissions({ parsed: { flags } }: CommandContext): {
   if (!path.startsWith('/')) {
     throw new EtcdctlExit(1, `Not canonical path; please use \`--path=/${path}\`\n`);
   }
-  const chosen = ['read', 'write', 'readwrite'].filter((flag) => flags.has(flag));
-  if (chosen.length !== 1) {
+  const accessFlags = ['read', 'write', 'readwrite'].filter((flag) => flags.has(flag));
+  if (accessFlags.length !== 1) {
     const text = 'Please specify exactly one of --read, --write or --readwrite\n';
     throw new EtcdctlExit(1, text);
   }
-  const [kind] = chosen;
+  const [kind] = accessFlags;
   return { read: kind === 'write' ? [] : [path], write: kind === 'read' ? [] : [path] };
 }
 
-function onlyWord({ parsed }: CommandContext, missing: string): string {
-  const [word, extra] = parsed.words;
-  if (word === undefined || extra !== undefined) throw new EtcdctlExit(1, missing);
-  return word;
+function requireSingleArg({ parsed }: CommandContext, usageMessage: string): string {
+  const [arg, extra] = parsed.words;
+  if (arg === undefined || extra !== undefined) throw new EtcdctlExit(1, usageMessage);
+  return arg;
 }
 
-function askNew({ readPassword }: CommandContext): Promise<string> {
+function promptNewPassword({ readPassword }: CommandContext): Promise<string> {
   return readPassword('New password: ');
 }

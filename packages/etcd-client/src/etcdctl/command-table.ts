@@ -22,9 +22,11 @@ const value = { text: 'value' } as const;
 const number = { text: 'value', fallback: '0' } as const;
 const values = { text: 'value', many: true } as const;
 
-function flag(names: string | readonly string[], usage: string, wanted?: Flag['value']): Flag {
-  const all = typeof names === 'string' ? [names] : names;
-  return wanted === undefined ? { names: all, usage } : { names: all, usage, value: wanted };
+function flag(names: string | readonly string[], usage: string, valueSpec?: Flag['value']): Flag {
+  const nameList = typeof names === 'string' ? [names] : names;
+  return valueSpec === undefined
+    ? { names: nameList, usage }
+    : { names: nameList, usage, value: valueSpec };
 }
 
 const ttl = flag('ttl', 'key time-to-live in seconds', number);

@@ -21,12 +21,12 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
   const recursive = parsed.flags.has('recursive');
   const afterIndex = readNumber(parsed, 'after-index');
   const waitIndex = afterIndex === 0 ? {} : { waitIndex: afterIndex + 1 };
-  const failed = new AbortController();
-  const ended = AbortSignal.any([signal, failed.signal]);
+  const spawnFailure = new AbortController();
+  const watchSignal = AbortSignal.any([signal, spawnFailure.signal]);
   try {
     for await (const event of client.watch(posix.join('/', key), {
       recursive,
-      signal: ended,
+      signal: watchSignal,
       ...waitIndex,
     })) {
       if (event.node.dir) {
@@ -34,21 +34,21 @@ export async function runExecWatch(context: CommandContext): Promise<number> {
         continue;
       }
       void context
-        .runProgram(program, { variables: describe(event), background: true })
+        .runProgram(program, { variables: eventVariables(event), background: true })
         .catch((error: unknown) => {
           const text = `exec: "${program[0] ?? ''}": ${errorMessage(error)}\n`;
-          failed.abort(new EtcdctlExit(1, text));
+          spawnFailure.abort(new EtcdctlExit(1, text));
         });
     }
   } catch (error) {
-    if (!ended.aborted) throw error;
+    if (!watchSignal.aborted) throw error;
   }
-  if (failed.signal.aborted) throw failed.signal.reason;
+  if (spawnFailure.signal.aborted) throw spawnFailure.signal.reason;
   return 0;
 }
 
 /** Returns the environment variables that describe the event to the program. */
-function describe({ action, node }: KeyResponse): Readonly<Record<string, string>> {
+function eventVariables({ action, node }: KeyResponse): Readonly<Record<string, string>> {
   return {
     ETCD_WATCH_ACTION: action,
     ETCD_WATCH_MODIFIED_INDEX: String(node.modifiedIndex),

@@ -18,9 +18,9 @@ export type Parsed = {
   readonly words: readonly string[];
 };
 
-const help: Flag = { names: ['help', 'h'], usage: 'show help' };
+const helpFlag: Flag = { names: ['help', 'h'], usage: 'show help' };
 
-const credentialsOfV3: readonly Flag[] = ['user', 'password'].map((name) => {
+const v3CredentialFlags: readonly Flag[] = ['user', 'password'].map((name) => {
   return { names: [name], value: { text: 'value' }, usage: '' };
 });
 
@@ -28,21 +28,26 @@ const credentialsOfV3: readonly Flag[] = ['user', 'password'].map((name) => {
  * Throws an `EtcdctlUsageError` with the message to print. With `mayUseBothApis`, the v3 credential
  * flags are accepted too.
  */
-export function parseCommandLine(words: readonly string[], isFree = false): Parsed {
-  const head = readFlags(words, [...globalFlags, ...(isFree ? credentialsOfV3 : [])], undefined);
+export function parseCommandLine(args: readonly string[], mayUseBothApis = false): Parsed {
+  const head = readFlags(
+    args,
+    [...globalFlags, ...(mayUseBothApis ? v3CredentialFlags : [])],
+    undefined,
+  );
   let [command = '', ...rest] = head.rest;
   if (groups[command] !== undefined && rest[0] !== undefined) {
     const group = command;
     if (rest[0].startsWith('-')) {
-      const { flags } = readFlags(rest.slice(0, 1), [help], group, '.');
+      const { flags } = readFlags(rest.slice(0, 1), [helpFlag], group, '.');
       return { global: head.flags, command, flags, words: [] };
     }
     command = `${group} ${rest[0]}`;
     rest = rest.slice(1);
   }
-  const known = commands[command];
-  if (known === undefined) return { global: head.flags, command, flags: new Map(), words: rest };
-  const flags = [...(known.flags ?? []), help];
+  const definition = commands[command];
+  if (definition === undefined)
+    return { global: head.flags, command, flags: new Map(), words: rest };
+  const flags = [...(definition.flags ?? []), helpFlag];
   // Everything after the key of exec-watch is the command line of the program to run.
   const tail = readFlags(rest, flags, command, ':', command === 'exec-watch' ? 1 : Infinity);
   return { global: head.flags, command, flags: tail.flags, words: tail.rest };
@@ -53,45 +58,46 @@ export function parseCommandLine(words: readonly string[], isFree = false): Pars
  * Without `command`, reads the global flags that precede it.
  */
 function readFlags(
-  words: readonly string[],
-  known: readonly Flag[],
+  args: readonly string[],
+  knownFlags: readonly Flag[],
   command: string | undefined,
-  mark: '.' | ':' = '.',
-  wordsMax = Infinity,
+  punctuation: '.' | ':' = '.',
+  positionalsMax = Infinity,
 ): { readonly flags: Map<string, string[]>; readonly rest: string[] } {
   const flags = new Map<string, string[]>();
   const rest: string[] = [];
-  for (let i = 0; i < words.length; i += 1) {
-    const word = words[i] ?? '';
-    if (rest.length > wordsMax) return { flags, rest: [...rest, ...words.slice(i)] };
-    if (word === '--') return { flags, rest: [...rest, ...words.slice(i + 1)] };
-    const match = /^--?([^-=][^=]*)(?:=([^]*))?$/.exec(word);
+  for (let i = 0; i < args.length; i += 1) {
+    const arg = args[i] ?? '';
+    if (rest.length > positionalsMax) return { flags, rest: [...rest, ...args.slice(i)] };
+    if (arg === '--') return { flags, rest: [...rest, ...args.slice(i + 1)] };
+    const match = /^--?([^-=][^=]*)(?:=([^]*))?$/.exec(arg);
     const [, name = '', inline] = match ?? [];
-    const flag = known.find((one) => one.names.includes(name));
+    const flag = knownFlags.find((candidate) => candidate.names.includes(name));
     // As in etcdctl, an unknown flag after the first argument counts as an argument.
     if (match === null || (flag === undefined && rest.length > 0)) {
-      if (command === undefined) return { flags, rest: words.slice(i) };
-      rest.push(word);
+      if (command === undefined) return { flags, rest: args.slice(i) };
+      rest.push(arg);
       continue;
     }
     if (flag === undefined) {
-      throw usage(`flag provided but not defined: -${name}`, command, mark);
+      throw usageError(`flag provided but not defined: -${name}`, command, punctuation);
     }
     const [fullName = name] = flag.names;
     if (flag.value === undefined) {
-      const set = parseGoBoolean(inline ?? 'true');
-      if (set === undefined) {
+      const isSet = parseGoBoolean(inline ?? 'true');
+      if (isSet === undefined) {
         const message = `invalid boolean value "${inline ?? ''}" for -${name}: parse error`;
-        throw usage(message, command, mark);
+        throw usageError(message, command, punctuation);
       }
-      if (set) flags.set(fullName, ['true']);
+      if (isSet) flags.set(fullName, ['true']);
       else flags.delete(fullName);
       continue;
     }
     if (inline === undefined) i += 1;
-    const given = inline ?? words[i];
-    if (given === undefined) throw usage(`flag needs an argument: -${name}`, command, mark);
-    flags.set(fullName, flag.value.many ? [...(flags.get(fullName) ?? []), given] : [given]);
+    const value = inline ?? args[i];
+    if (value === undefined)
+      throw usageError(`flag needs an argument: -${name}`, command, punctuation);
+    flags.set(fullName, flag.value.many ? [...(flags.get(fullName) ?? []), value] : [value]);
   }
   return { flags, rest };
 }
@@ -102,7 +108,7 @@ export function readNumber(parsed: Parsed, flag: string, fallback = 0): number {
   if (text === undefined) return fallback;
   if (/^\d{1,15}$/.test(text)) return Number(text);
   const message = `invalid value "${text}" for flag -${flag}: parse error`;
-  throw usage(message, parsed.command, ':');
+  throw usageError(message, parsed.command, ':');
 }
 
 /** Reads a global flag as a Go duration ("1m30s", "500ms") and returns it in milliseconds. */
@@ -110,7 +116,7 @@ export function readDuration(parsed: Parsed, flag: string, fallbackMs: number): 
   const text = parsed.global.get(flag)?.[0];
   if (text === undefined) return fallbackMs;
   if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) {
-    throw usage(`invalid value "${text}" for flag -${flag}: parse error`, undefined);
+    throw usageError(`invalid value "${text}" for flag -${flag}: parse error`, undefined);
   }
   const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
   let total = 0;
@@ -120,12 +126,12 @@ export function readDuration(parsed: Parsed, flag: string, fallbackMs: number): 
   return total;
 }
 
-function usage(
+function usageError(
   message: string,
   command: string | undefined,
-  mark: '.' | ':' = '.',
+  punctuation: '.' | ':' = '.',
 ): EtcdctlUsageError {
   return new EtcdctlUsageError('E_ETCDCTL_USAGE', message, {
-    details: command === undefined ? { mark } : { mark, command },
+    details: command === undefined ? { mark: punctuation } : { mark: punctuation, command },
   });
 }

@@ -8,17 +8,21 @@ import { readNumber } from './flags.js';
 import { EtcdctlExit } from './context.js';
 import type { CommandContext } from './context.js';
 
-type SavedNode = {
+type SnapshotNode = {
   readonly value: string;
   /** Milliseconds since the epoch, or undefined if the node never expires. */
   readonly expiresAtMs: number | undefined;
   /** The children of a directory by name, or undefined for a key. */
-  readonly children: ReadonlyMap<string, SavedNode> | undefined;
+  readonly children: ReadonlyMap<string, SnapshotNode> | undefined;
 };
 
-type SavedKey = { readonly key: string; readonly value: string; readonly ttl: number | undefined };
+type SnapshotKey = {
+  readonly key: string;
+  readonly value: string;
+  readonly ttl: number | undefined;
+};
 
-const ttlMin = 300;
+const ttlSecondsMin = 300;
 const snapshotBytesMax = 256 * 1024 * 1024;
 
 export async function runImport(context: CommandContext): Promise<number> {
@@ -28,20 +32,20 @@ export async function runImport(context: CommandContext): Promise<number> {
   const root = await readSnapshot(path);
   await context.sync();
   stdout(`starting to import snapshot ${path} with ${clients} clients\n`);
-  const keys = [...keysBelow(root, '/', stderr)];
+  const keys = [...walkKeys(root, '/', stderr)];
   for (const hidden of parsed.flags.get('hidden') ?? []) {
-    const node = find(root, hidden);
+    const node = findNode(root, hidden);
     if (node === undefined) throw new EtcdctlExit(4, `Error:  100: Key not found (${hidden})\n`);
-    for (const key of keysBelow(node, hidden, stderr)) keys.push(key);
+    for (const key of walkKeys(node, hidden, stderr)) keys.push(key);
   }
-  const waiting = keys.values();
+  const pendingKeys = keys.values();
   const copy = async (): Promise<void> => {
-    for (const { key, value, ttl } of waiting) {
+    for (const { key, value, ttl } of pendingKeys) {
       stderr(`copying key: ${key}\n`);
-      const short = ttl !== undefined && ttl < ttlMin;
-      if (short) stderr(`extending key ${key}'s ttl to ${ttlMin} seconds\n`);
+      const isTtlShort = ttl !== undefined && ttl < ttlSecondsMin;
+      if (isTtlShort) stderr(`extending key ${key}'s ttl to ${ttlSecondsMin} seconds\n`);
       try {
-        await client.keys.set(key, value, { ttl: short ? ttlMin : ttl });
+        await client.keys.set(key, value, { ttl: isTtlShort ? ttlSecondsMin : ttl });
       } catch (error) {
         throw new EtcdctlExit(1, `failed to copy key: ${errorMessage(error)}\n`);
       }
@@ -52,31 +56,31 @@ export async function runImport(context: CommandContext): Promise<number> {
   return 0;
 }
 
-async function readSnapshot(path: string): Promise<SavedNode> {
-  if (path === '') throw refused('no snapshot file provided (use --snap)');
+async function readSnapshot(path: string): Promise<SnapshotNode> {
+  if (path === '') throw importError('no snapshot file provided (use --snap)');
   const text = await readLimited(path, snapshotBytesMax).then(decodeText, (error: unknown) => {
-    const why = error instanceof TooLargeError ? `: ${error.message}` : '';
-    throw refused(`cannot read snapshot file ${path}${why}`);
+    const detail = error instanceof TooLargeError ? `: ${error.message}` : '';
+    throw importError(`cannot read snapshot file ${path}${detail}`);
   });
   const root = parseJson(text)?.['Root'];
   if (typeof root !== 'object' || root === null) {
-    throw refused('cannot recover the snapshot file: it is not a JSON object with a "Root"');
+    throw importError('cannot recover the snapshot file: it is not a JSON object with a "Root"');
   }
   return parseNode(root);
 }
 
-function refused(text: string): EtcdctlExit {
+function importError(text: string): EtcdctlExit {
   return new EtcdctlExit(1, `${text}\n`);
 }
 
-function parseNode(json: object): SavedNode {
+function parseNode(json: object): SnapshotNode {
   const fields = json as Readonly<Record<string, unknown>>;
   const { Value: value, ExpireTime: expires, Children: children } = fields;
-  const at = typeof expires === 'string' ? Date.parse(expires) : Number.NaN;
+  const expiresAtMs = typeof expires === 'string' ? Date.parse(expires) : Number.NaN;
   return {
     value: typeof value === 'string' ? value : '',
     // Go's zero time (year 1) means that the node never expires.
-    expiresAtMs: at > 0 ? at : undefined,
+    expiresAtMs: expiresAtMs > 0 ? expiresAtMs : undefined,
     children:
       typeof children === 'object' && children !== null
         ? new Map(Object.entries(children).map(([name, child]) => [name, parseChild(child)]))
@@ -84,35 +88,35 @@ function parseNode(json: object): SavedNode {
   };
 }
 
-function parseChild(json: unknown): SavedNode {
+function parseChild(json: unknown): SnapshotNode {
   if (typeof json === 'object' && json !== null) return parseNode(json);
-  throw refused('cannot recover the snapshot file: one of its nodes is not a JSON object');
+  throw importError('cannot recover the snapshot file: one of its nodes is not a JSON object');
 }
 
 /** Finds the node at `path`, even if it is hidden. */
-function find(root: SavedNode, path: string): SavedNode | undefined {
-  let node: SavedNode | undefined = root;
-  for (const name of path.split('/').filter((part) => part !== '')) {
+function findNode(root: SnapshotNode, path: string): SnapshotNode | undefined {
+  let node: SnapshotNode | undefined = root;
+  for (const name of path.split('/').filter((segment) => segment !== '')) {
     node = node?.children?.get(name);
   }
   return node;
 }
 
 /** Yields the keys at and below `node`, sorted by name. Hidden descendants are skipped. */
-function* keysBelow(
-  node: SavedNode,
+function* walkKeys(
+  node: SnapshotNode,
   path: string,
-  tell: (text: string) => void,
-): Generator<SavedKey, void, undefined> {
+  log: (text: string) => void,
+): Generator<SnapshotKey, void, undefined> {
   if (node.children === undefined) {
-    const leftMs = (node.expiresAtMs ?? 0) - systemClock.wallTime();
-    const ttl = node.expiresAtMs === undefined ? undefined : Math.ceil(leftMs / 1_000);
+    const remainingMs = (node.expiresAtMs ?? 0) - systemClock.wallTime();
+    const ttl = node.expiresAtMs === undefined ? undefined : Math.ceil(remainingMs / 1_000);
     yield { key: path, value: node.value, ttl };
     return;
   }
-  tell(`entering dir: ${path}\n`);
+  log(`entering dir: ${path}\n`);
   const children = [...node.children].sort(([a], [b]) => (a < b ? -1 : 1));
   for (const [name, child] of children) {
-    if (!name.startsWith('_')) yield* keysBelow(child, `${path.replace(/\/+$/, '')}/${name}`, tell);
+    if (!name.startsWith('_')) yield* walkKeys(child, `${path.replace(/\/+$/, '')}/${name}`, log);
   }
 }

@@ -13,18 +13,18 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
   const { parsed, client } = context;
   const { command, flags } = parsed;
   const key = (): string => {
-    const [word] = parsed.words;
-    if (word === undefined) throw new EtcdctlExit(1, 'Error:  key required\n');
-    return posix.join('/', word);
+    const [arg] = parsed.words;
+    if (arg === undefined) throw new EtcdctlExit(1, 'Error:  key required\n');
+    return posix.join('/', arg);
   };
-  const has = (name: string): boolean => flags.has(name);
+  const hasFlag = (name: string): boolean => flags.has(name);
   const ttl = readNumber(parsed, 'ttl');
-  const keep = (): SetOptions => ({ ...context.limits(), ...(ttl === 0 ? {} : { ttl }) });
+  const writeOptions = (): SetOptions => ({ ...context.limits(), ...(ttl === 0 ? {} : { ttl }) });
   switch (command) {
     case 'get': {
-      const options = { ...context.limits(), sorted: has('sort'), quorum: has('quorum') };
+      const options = { ...context.limits(), sorted: hasFlag('sort'), quorum: hasFlag('quorum') };
       const response = await client.keys.get(key(), options).catch(async (error: unknown) => {
-        if (await isPrintedFromV3(context, error)) return undefined;
+        if (await tryPrintFromV3(context, error)) return undefined;
         throw error;
       });
       if (response === undefined) return 0;
@@ -37,25 +37,28 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
       const [name, value] = [key(), await readValue(context)];
       return print(
         context,
-        await client.keys.set(name, value, { ...keep(), prevValue, prevIndex }),
+        await client.keys.set(name, value, { ...writeOptions(), prevValue, prevIndex }),
       );
     }
     case 'mk': {
       const [name, value] = [key(), await readValue(context)];
-      const response = has('in-order')
-        ? await client.keys.createInOrder(name, value, keep())
-        : await client.keys.set(name, value, { ...keep(), prevExist: false });
+      const response = hasFlag('in-order')
+        ? await client.keys.createInOrder(name, value, writeOptions())
+        : await client.keys.set(name, value, { ...writeOptions(), prevExist: false });
       return print(context, response);
     }
     case 'update': {
       const [name, value] = [key(), await readValue(context)];
-      return print(context, await client.keys.set(name, value, { ...keep(), prevExist: true }));
+      return print(
+        context,
+        await client.keys.set(name, value, { ...writeOptions(), prevExist: true }),
+      );
     }
     case 'mkdir':
     case 'setdir':
     case 'updatedir': {
       const prevExist = { mkdir: false, setdir: undefined, updatedir: true }[command];
-      const options = { ...keep(), dir: true, prevExist };
+      const options = { ...writeOptions(), dir: true, prevExist };
       return print(context, await client.keys.set(key(), undefined, options), () => '');
     }
     case 'rm':
@@ -64,15 +67,15 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
     case 'ls': {
       const options = {
         ...context.limits(),
-        sorted: has('sort'),
-        recursive: has('recursive'),
-        quorum: has('quorum'),
+        sorted: hasFlag('sort'),
+        recursive: hasFlag('recursive'),
+        quorum: hasFlag('quorum'),
       };
       const response = await client.keys.get(posix.join('/', parsed.words[0] ?? ''), options);
-      return print(context, response, ({ node }) => renderListing(node, has('p')));
+      return print(context, response, ({ node }) => renderListing(node, hasFlag('p')));
     }
     case 'watch':
-      return isForBothApis(context) && flags.size === 0
+      return usesBothApis(context) && flags.size === 0
         ? watchBoth(context, key())
         : watch(context, key());
     default:
@@ -80,7 +83,7 @@ export async function runKeyCommand(context: CommandContext): Promise<number> {
   }
 }
 
-function isForBothApis({ isFree, form, parsed }: CommandContext): boolean {
+function usesBothApis({ isFree, form, parsed }: CommandContext): boolean {
   return isFree === true && form === 'simple' && parsed.words[0] !== '';
 }
 
@@ -88,8 +91,8 @@ function isForBothApis({ isFree, form, parsed }: CommandContext): boolean {
  * A key that does not exist in v2, or that this user may not read there, may exist in v3. Resolves
  * to true if it was printed from v3.
  */
-async function isPrintedFromV3(context: CommandContext, error: unknown): Promise<boolean> {
-  if (!isForBothApis(context) || !(error instanceof EtcdApiError)) return false;
+async function tryPrintFromV3(context: CommandContext, error: unknown): Promise<boolean> {
+  if (!usesBothApis(context) || !(error instanceof EtcdApiError)) return false;
   const isMissing = isEtcdError(error, 100);
   if (!isMissing && !isEtcdError(error, 110)) return false;
   const { printFromV3 } = await import('./v3-keys.js');
@@ -119,27 +122,28 @@ async function remove(context: CommandContext, key: string): Promise<number> {
  */
 async function watchBoth(context: CommandContext, key: string): Promise<number> {
   const { watchV3 } = await import('./v3-keys.js');
-  const ended = new AbortController();
-  const signal = AbortSignal.any([context.signal, ended.signal]);
+  const stopWatching = new AbortController();
+  const signal = AbortSignal.any([context.signal, stopWatching.signal]);
   const warn = (api: string, error: unknown): void =>
     context.stderr(`Warning: not watching the ${api} API: ${errorText(error)}\n`);
-  let onBegin = (): void => undefined;
-  const begun = new Promise<true>((resolve) => (onBegin = () => resolve(true)));
-  const [word = ''] = context.parsed.words;
-  const inV3 = watchV3(context, word, signal, onBegin).catch((error: unknown) => {
+  let onV3Started = (): void => undefined;
+  const v3Started = new Promise<true>((resolve) => (onV3Started = () => resolve(true)));
+  const [arg = ''] = context.parsed.words;
+  const v3Watch = watchV3(context, arg, signal, onV3Started).catch((error: unknown) => {
     if (!signal.aborted) warn('v3', error);
   });
   try {
     return await watch(context, key);
   } catch (error) {
-    if (!isEtcdError(error, 110) || (await Promise.race([begun, inV3])) !== true) throw error;
+    if (!isEtcdError(error, 110) || (await Promise.race([v3Started, v3Watch])) !== true)
+      throw error;
     warn('v2', error);
-    await inV3;
+    await v3Watch;
     if (context.signal.aborted) return 0;
     throw error;
   } finally {
-    ended.abort();
-    await inV3;
+    stopWatching.abort();
+    await v3Watch;
   }
 }
 
@@ -167,9 +171,9 @@ async function watch(context: CommandContext, key: string): Promise<number> {
 function print(
   context: CommandContext,
   response: KeyResponse,
-  simple: (response: KeyResponse) => string = renderSimple,
+  formatSimple: (response: KeyResponse) => string = renderSimple,
 ): number {
-  const { stdout, stderr } = renderResponse(context.form, response, simple);
+  const { stdout, stderr } = renderResponse(context.form, response, formatSimple);
   if (stdout !== '') context.stdout(stdout);
   if (stderr !== '') context.stderr(stderr);
   return 0;
@@ -177,8 +181,8 @@ function print(
 
 /** Returns the second argument or, without one, standard input unchanged. */
 async function readValue({ parsed, readInput }: CommandContext): Promise<string> {
-  const [, word] = parsed.words;
-  if (word !== undefined) return word;
+  const [, arg] = parsed.words;
+  if (arg !== undefined) return arg;
   const value = await readInput();
   if (value === '') throw new EtcdctlExit(1, 'Error:  value required\n');
   return value;

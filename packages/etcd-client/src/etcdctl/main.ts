@@ -4,17 +4,17 @@ import { endBy, ownProcess } from '../command-line/own-process.js';
 import { StandardInput } from '../command-line/standard-input.js';
 
 const interrupted = new AbortController();
-let received: NodeJS.Signals | undefined;
+let receivedSignal: NodeJS.Signals | undefined;
 const interrupt = (signal: NodeJS.Signals): void => {
-  received = signal;
+  receivedSignal = signal;
   interrupted.abort(new Error('interrupted'));
 };
 process.once('SIGINT', interrupt);
 
 const input = new StandardInput();
-const own = ownProcess(process);
+const processIo = ownProcess(process);
 
-const chosen = process.env['ETCDCTL_API'] || undefined;
+const selectedApi = process.env['ETCDCTL_API'] || undefined;
 /**
  * Caches passwords by prompt, because a command that finds no v2 API runs again with v3 and must
  * not prompt twice.
@@ -22,7 +22,7 @@ const chosen = process.env['ETCDCTL_API'] || undefined;
 const passwords = new Map<string, Promise<string>>();
 
 const io = {
-  ...own,
+  ...processIo,
   readInput: () => input.whole(),
   readLine: () => input.line(),
   readLines: () => input.lines(),
@@ -31,31 +31,31 @@ const io = {
     passwords.set(prompt, password);
     return password;
   },
-  isFree: chosen === undefined,
+  isFree: selectedApi === undefined,
   environment: ownVariables(),
   signal: interrupted.signal,
 };
 
-const words =
-  own.givenWords(
+const args =
+  processIo.givenWords(
     'Pass a binary value on standard input, or a binary key through "txn": put "\\xff" value',
   ) ?? process.exit(1);
 
 // Each API has its own client and commands, which are loaded only when needed.
-const which = chosen === undefined ? await import('./which-api.js') : undefined;
-if ((chosen ?? which?.apiOf(words)) === '3') {
-  process.exitCode = await runByV3();
+const apiSelection = selectedApi === undefined ? await import('./which-api.js') : undefined;
+if ((selectedApi ?? apiSelection?.apiOf(args)) === '3') {
+  process.exitCode = await runV3();
 } else {
   const { runEtcdctl } = await import('./run.js');
-  const withoutV2 = which?.servesForV3(words, io.environment) === true ? runByV3 : undefined;
-  process.exitCode = await runEtcdctl(words, io, withoutV2);
+  const v3Fallback = apiSelection?.servesForV3(args, io.environment) === true ? runV3 : undefined;
+  process.exitCode = await runEtcdctl(args, io, v3Fallback);
 }
 input.close();
 
-async function runByV3(): Promise<number> {
+async function runV3(): Promise<number> {
   process.once('SIGTERM', interrupt);
   const { interruptedCode, runEtcdctl3 } = await import('../etcdctl3/run.js');
-  const code = await runEtcdctl3(words, io);
-  if (code === interruptedCode && received !== undefined) endBy(received);
+  const code = await runEtcdctl3(args, io);
+  if (code === interruptedCode && receivedSignal !== undefined) endBy(receivedSignal);
   return code;
 }

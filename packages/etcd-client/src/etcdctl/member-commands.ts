@@ -9,8 +9,8 @@ import { unavailableReason } from './unavailable.js';
 import { EtcdctlExit, refuseWords, serverWords } from './context.js';
 import type { CommandContext } from './context.js';
 
-const healthEveryMs = 10_000;
-const healthLimitMs = 2_000;
+const healthIntervalMs = 10_000;
+const healthTimeoutMs = 2_000;
 
 export async function runMember(context: CommandContext): Promise<number> {
   const { parsed, client, stdout, limits } = context;
@@ -18,15 +18,15 @@ export async function runMember(context: CommandContext): Promise<number> {
   try {
     switch (parsed.command) {
       case 'member list':
-        return await list(context);
+        return await listMembers(context);
       case 'member add': {
         const [name, peerUrl, extra] = words;
         if (name === undefined || peerUrl === undefined || extra !== undefined) {
           throw new EtcdctlExit(1, 'Provide a name and a single member peerURL\n');
         }
         const added = await client.members.add([peerUrl], limits());
-        const all = await client.members.list(limits());
-        const cluster = all.flatMap((member) => {
+        const members = await client.members.list(limits());
+        const cluster = members.flatMap((member) => {
           const memberName = member.id === added.id ? name : member.name;
           return member.peerUrls.map((url) => `${memberName}=${url}`);
         });
@@ -41,7 +41,7 @@ export async function runMember(context: CommandContext): Promise<number> {
         if (id === undefined || extra !== undefined) {
           throw new EtcdctlExit(1, 'Provide a single member ID\n');
         }
-        await findMember(context, id);
+        await requireMember(context, id);
         await client.members.remove(id, limits());
         stdout(`Removed member ${id} from cluster\n`);
         return 0;
@@ -67,29 +67,29 @@ export async function runMember(context: CommandContext): Promise<number> {
   }
 }
 
-async function list({ client, parsed, stdout, limits }: CommandContext): Promise<number> {
+async function listMembers({ client, parsed, stdout, limits }: CommandContext): Promise<number> {
   refuseWords(parsed);
   const members = await client.members.list(limits());
   const leader = await client.members.leader(limits());
   if (leader === undefined) throw new EtcdctlExit(1, 'Failed to get leader:  During election\n');
   for (const { id, name, peerUrls, clientUrls } of members) {
     const peers = `peerURLs=${peerUrls.join(',')}`;
-    const started = `name=${name} ${peers} clientURLs=${clientUrls.join(',')} isLeader=${String(id === leader.id)}`;
-    stdout(name === '' ? `${id}[unstarted]: ${peers}\n` : `${id}: ${started}\n`);
+    const details = `name=${name} ${peers} clientURLs=${clientUrls.join(',')} isLeader=${String(id === leader.id)}`;
+    stdout(name === '' ? `${id}[unstarted]: ${peers}\n` : `${id}: ${details}\n`);
   }
   return 0;
 }
 
 /** Throws `EtcdctlExit` if no member has this ID, with a hint if `id` is a member's name. */
-async function findMember({ client, limits }: CommandContext, id: string): Promise<void> {
+async function requireMember({ client, limits }: CommandContext, id: string): Promise<void> {
   const members = await client.members.list(limits());
   if (members.some((member) => member.id === id)) return;
-  const named = members.find((member) => member.name === id);
+  const memberWithName = members.find((member) => member.name === id);
   const hint =
-    named === undefined
+    memberWithName === undefined
       ? ''
       : `Found a member named ${id}; if this is correct, please use its ID, eg:\n` +
-        `\tetcdctl member remove ${named.id}\n` +
+        `\tetcdctl member remove ${memberWithName.id}\n` +
         'For more details, read the documentation at https://github.com/etcd-io/etcd/blob/master/' +
         'Documentation/runtime-configuration.md#remove-a-member\n\n';
   throw new EtcdctlExit(1, `${hint}Couldn't find a member in the cluster with an ID of ${id}.\n`);
@@ -107,12 +107,13 @@ export async function runClusterHealth(context: CommandContext): Promise<number>
     });
     const healthy: boolean[] = [];
     for (const member of members) healthy.push(await checkMember(member, members, context));
-    const good = healthy.filter((one) => one).length;
-    const verdict = good === members.length ? 'healthy' : good > 0 ? 'degraded' : 'unavailable';
+    const healthyCount = healthy.filter((isHealthy) => isHealthy).length;
+    const verdict =
+      healthyCount === members.length ? 'healthy' : healthyCount > 0 ? 'degraded' : 'unavailable';
     stdout(`cluster is ${verdict}\n`);
     if (!forever) return verdict === 'healthy' ? 0 : 5;
     stdout('\nnext check after 10 second...\n\n');
-    await systemClock.sleep(healthEveryMs, { signal }).catch(() => undefined);
+    await systemClock.sleep(healthIntervalMs, { signal }).catch(() => undefined);
     if (signal.aborted) return 0;
   }
 }
@@ -130,23 +131,25 @@ async function checkMember(
   const connections = new Connections(connection);
   try {
     for (const url of clientUrls) {
-      const request = { method: 'GET', path: '/health', timeoutMs: healthLimitMs } as const;
+      const request = { method: 'GET', path: '/health', timeoutMs: healthTimeoutMs } as const;
       const result = await connections.exchange(url, request);
       if (!result.ok) {
-        const why = errorMessage(result.failure.error);
-        stdout(`failed to check the health of member ${id} on ${url}: ${why}\n`);
+        const reason = errorMessage(result.failure.error);
+        stdout(`failed to check the health of member ${id} on ${url}: ${reason}\n`);
         continue;
       }
       // Servers report health as either a string or a boolean.
       const health = parseJson(result.answer.body)?.['health'];
       const healthy = health === 'true' || health === true;
-      const other = healthy ? await whoInstead(member, url, members, connections) : undefined;
-      if (other !== undefined) {
-        stdout(`member ${id} is unreachable: member ${other} responds on ${url}\n`);
+      const responderId = healthy
+        ? await findSubstituteResponder(member, url, members, connections)
+        : undefined;
+      if (responderId !== undefined) {
+        stdout(`member ${id} is unreachable: member ${responderId} responds on ${url}\n`);
         return false;
       }
-      const got = healthy ? 'healthy' : 'unhealthy';
-      stdout(`member ${id} is ${got}: got ${got} result from ${url}\n`);
+      const status = healthy ? 'healthy' : 'unhealthy';
+      stdout(`member ${id} is ${status}: got ${status} result from ${url}\n`);
       return healthy;
     }
     stdout(`member ${id} is unreachable: [${clientUrls.join(' ')}] are all unreachable\n`);
@@ -162,21 +165,21 @@ async function checkMember(
  * the others. Only a refused connection counts as down, because a live peer may reject a client's
  * TLS handshake or be unreachable from here.
  */
-async function whoInstead(
+async function findSubstituteResponder(
   { id, peerUrls }: MemberInfo,
   url: string,
   members: readonly MemberInfo[],
   connections: Connections,
 ): Promise<string | undefined> {
-  const ask = (endpoint: string, path: string): Promise<HttpResult> =>
-    connections.exchange(endpoint, { method: 'GET', path, timeoutMs: healthLimitMs });
-  const answered = await ask(url, '/v2/stats/self');
-  const self = answered.ok ? parseJson(answered.answer.body)?.['id'] : undefined;
-  const other = members.find((member) => member.id === self);
-  if (other === undefined || other.id === id) return undefined;
-  const results = await Promise.all(peerUrls.map((peerUrl) => ask(peerUrl, '/version')));
-  const isGone = results.every(
+  const get = (endpoint: string, path: string): Promise<HttpResult> =>
+    connections.exchange(endpoint, { method: 'GET', path, timeoutMs: healthTimeoutMs });
+  const statsResult = await get(url, '/v2/stats/self');
+  const responderId = statsResult.ok ? parseJson(statsResult.answer.body)?.['id'] : undefined;
+  const responder = members.find((member) => member.id === responderId);
+  if (responder === undefined || responder.id === id) return undefined;
+  const results = await Promise.all(peerUrls.map((peerUrl) => get(peerUrl, '/version')));
+  const isDown = results.every(
     (result) => !result.ok && systemErrorCode(result.failure.error) === 'ECONNREFUSED',
   );
-  return isGone ? other.id : undefined;
+  return isDown ? responder.id : undefined;
 }

@@ -1,23 +1,23 @@
 // The output formats of the v2 etcdctl: simple, extended and json.
 import type { EtcdNode, KeyResponse } from '../answers.js';
 
-export type Form = 'simple' | 'extended' | 'json';
+export type OutputFormat = 'simple' | 'extended' | 'json';
 
 /** Returns the complete output, including the final newline. It is empty for commands that print nothing. */
 export function renderResponse(
-  form: string,
+  format: string,
   response: KeyResponse,
-  simple: (response: KeyResponse) => string,
+  formatSimple: (response: KeyResponse) => string,
 ): { readonly stdout: string; readonly stderr: string } {
-  switch (form) {
+  switch (format) {
     case 'simple':
-      return { stdout: simple(response), stderr: '' };
+      return { stdout: formatSimple(response), stderr: '' };
     case 'extended':
       return { stdout: renderExtended(response), stderr: '' };
     case 'json':
       return { stdout: `${renderJson(response)}\n`, stderr: '' };
     default:
-      return { stdout: '', stderr: `Unsupported output format: ${form}\n` };
+      return { stdout: '', stderr: `Unsupported output format: ${format}\n` };
   }
 }
 
@@ -64,12 +64,12 @@ function renderNode(node: EtcdNode): string {
 }
 
 /** Renders one key per line. With `appendSlash`, directories end with a slash. */
-export function renderListing(node: EtcdNode, slash: boolean): string {
+export function renderListing(node: EtcdNode, appendSlash: boolean): string {
   if (!node.dir) return `${node.key}\n`;
   const lines: string[] = [];
   const visit = (children: readonly EtcdNode[]): void => {
     for (const child of children) {
-      lines.push(child.dir && slash ? `${child.key}/` : child.key);
+      lines.push(child.dir && appendSlash ? `${child.key}/` : child.key);
       visit(child.nodes);
     }
   };

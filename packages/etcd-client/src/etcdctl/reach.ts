@@ -13,42 +13,47 @@ type Environment = Io['environment'];
 
 /** Rejects with `EtcdctlExit` if the SRV lookup fails. */
 export async function readEndpoints(parsed: Parsed, io: Io): Promise<readonly string[]> {
-  const domain = setting(parsed, io.environment, 'discovery-srv');
+  const domain = readSetting(parsed, io.environment, 'discovery-srv');
   if (domain !== undefined) {
     return discover(domain, io.resolveSrv).catch((error: unknown) => {
-      throw exit(errorMessage(error));
+      throw exitError(errorMessage(error));
     });
   }
   const sources = ['endpoints', 'endpoint', 'peers'];
   // An ETCDCTL_ENDPOINTS that Corral set is overridden by any of these flags, not only by --endpoints.
   if (isMarked('ETCDCTL_ENDPOINTS', io.environment)) {
-    const flagged = sources.map((name) => setting(parsed, {}, name)).find(Boolean);
-    if (flagged !== undefined) return readEndpointList(flagged);
+    const flagValue = sources.map((name) => readSetting(parsed, {}, name)).find(Boolean);
+    if (flagValue !== undefined) return readEndpointList(flagValue);
   }
-  const given = sources.map((name) => setting(parsed, io.environment, name));
-  const text = given.find((one) => one !== undefined) ?? defaultEndpoints;
+  const values = sources.map((name) => readSetting(parsed, io.environment, name));
+  const text = values.find((value) => value !== undefined) ?? defaultEndpoints;
   return readEndpointList(text);
 }
 
 /** Reads the CA bundle and the client's key pair. Throws `EtcdctlExit` with Go's message for a bad file. */
 export function readTls(parsed: Parsed, environment: Environment): ClientTls {
-  const file = (name: string): string | undefined => setting(parsed, environment, `${name}-file`);
+  const file = (name: string): string | undefined =>
+    readSetting(parsed, environment, `${name}-file`);
   const files = { certFile: file('cert'), keyFile: file('key'), caFile: file('ca') };
   try {
     return readClientTls(files, environment);
   } catch (error) {
-    throw exit(errorMessage(error));
+    throw exitError(errorMessage(error));
   }
 }
 
 /** Returns the value of a global flag, or else of its environment variable. Empty values count as unset. */
-function setting({ global }: Parsed, environment: Environment, name: string): string | undefined {
+function readSetting(
+  { global }: Parsed,
+  environment: Environment,
+  name: string,
+): string | undefined {
   const variable = `ETCDCTL_${name.toUpperCase().replaceAll('-', '_')}`;
   return [global.get(name)?.[0], environment[variable]].find(
-    (one) => one !== undefined && one !== '',
+    (value) => value !== undefined && value !== '',
   );
 }
 
-function exit(text: string): EtcdctlExit {
+function exitError(text: string): EtcdctlExit {
   return new EtcdctlExit(1, `${text}\n`);
 }

@@ -24,27 +24,27 @@ import { isUnavailable, lacksV2, unavailableText } from './unavailable.js';
 import { noSuchTopic, wantedHelp } from './wanted-help.js';
 
 /** Thrown when a command finds that the cluster has no v2 API, before it has sent a request of its own. */
-class WithoutV2 extends EtcdctlExit {}
+class MissingV2Exit extends EtcdctlExit {}
 
 /**
  * Runs one command line and returns the exit code. Calls `v3Fallback` instead if the cluster has no
  * v2 API. Never rejects.
  */
 export async function runEtcdctl(
-  words: readonly string[],
+  args: readonly string[],
   io: Io,
-  withoutV2?: () => Promise<number>,
+  v3Fallback?: () => Promise<number>,
 ): Promise<number> {
   try {
-    return await run(words, io);
+    return await run(args, io);
   } catch (error) {
-    if (error instanceof WithoutV2 && withoutV2 !== undefined) return withoutV2();
-    return report(error, io);
+    if (error instanceof MissingV2Exit && v3Fallback !== undefined) return v3Fallback();
+    return reportError(error, io);
   }
 }
 
-async function run(words: readonly string[], io: Io): Promise<number> {
-  const parsed = parseCommandLine(words, io.isFree);
+async function run(args: readonly string[], io: Io): Promise<number> {
+  const parsed = parseCommandLine(args, io.isFree);
   const { global, command } = parsed;
   if (global.has('version')) {
     io.stdout(`etcdctl version ${version}\n`);
@@ -52,10 +52,10 @@ async function run(words: readonly string[], io: Io): Promise<number> {
   }
   const headerTimeoutMs = readDuration(parsed, 'timeout', 2_000);
   const timeoutMs = readDuration(parsed, 'total-timeout', 5_000);
-  const asked = wantedHelp(parsed);
-  if (asked !== undefined) {
-    io.stdout(asked);
-    if (io.isFree === true && asked === globalHelp()) {
+  const helpText = wantedHelp(parsed);
+  if (helpText !== undefined) {
+    io.stdout(helpText);
+    if (io.isFree === true && helpText === globalHelp()) {
       io.stdout('\nThe v3 commands also work. To list them, run: ETCDCTL_API=3 etcdctl --help\n');
     }
     return 0;
@@ -75,16 +75,16 @@ async function run(words: readonly string[], io: Io): Promise<number> {
     headerTimeoutMs,
     rounds: 1,
     ...connection,
-    onRequest: (endpoint, request) => trace(curlLine(endpoint, request)),
+    onRequest: (endpoint, request) => trace(formatCurlCommand(endpoint, request)),
   });
   let deadline: number | undefined;
-  const limits = (): CallOptions => {
+  const callOptions = (): CallOptions => {
     deadline ??= systemClock.now() + timeoutMs;
     return { timeoutMs: deadline - systemClock.now(), signal: io.signal };
   };
   try {
-    const form = global.get('output')?.[0] ?? 'simple';
-    const learn = async (): Promise<void> => {
+    const outputFormat = global.get('output')?.[0] ?? 'simple';
+    const syncEndpoints = async (): Promise<void> => {
       if (!global.has('no-sync')) await sync(client, trace);
       trace(`Cluster-Endpoints: ${client.endpoints.join(', ')}\n`);
     };
@@ -93,11 +93,11 @@ async function run(words: readonly string[], io: Io): Promise<number> {
       client,
       connection,
       parsed,
-      form,
+      form: outputFormat,
       timeoutMs,
-      limits,
+      limits: callOptions,
       trace,
-      sync: learn,
+      sync: syncEndpoints,
     };
     return await runCommand(context);
   } finally {
@@ -140,33 +140,33 @@ async function runBackup({ parsed, runProgram }: CommandContext): Promise<number
 }
 
 /** Formats the request as a curl command for --debug, quoted as etcdctl does. */
-function curlLine(endpoint: string, { method, path, body }: HttpRequest): string {
+function formatCurlCommand(endpoint: string, { method, path, body }: HttpRequest): string {
   // Unlike the original etcdctl, redact passwords.
-  const shown = body?.replace(/("password":)"(?:[^"\\]|\\.)*"/, '$1"..."');
-  const data = shown === undefined ? '' : ` -d ${JSON.stringify(shown)}`;
+  const redactedBody = body?.replace(/("password":)"(?:[^"\\]|\\.)*"/, '$1"..."');
+  const data = redactedBody === undefined ? '' : ` -d ${JSON.stringify(redactedBody)}`;
   return `cURL Command: curl -X ${method} ${endpoint}${path}${data}\n`;
 }
 
 /** Switches to the client URLs that the members advertise, and keeps the configured endpoints as a fallback. */
 async function sync(client: EtcdClient, trace: (text: string) => void): Promise<void> {
-  const given = client.endpoints;
-  trace(`start to sync cluster using endpoints(${given.join(',')})\n`);
+  const configuredEndpoints = client.endpoints;
+  trace(`start to sync cluster using endpoints(${configuredEndpoints.join(',')})\n`);
   try {
     await client.sync();
   } catch (error) {
     if (!isUnavailable(error)) return;
     const text = unavailableText(error);
-    throw lacksV2(error) ? new WithoutV2(2, text) : new EtcdctlExit(2, text);
+    throw lacksV2(error) ? new MissingV2Exit(2, text) : new EtcdctlExit(2, text);
   }
   trace(`got endpoints(${client.endpoints.join(',')}) after sync\n`);
-  client.addEndpoints(given);
+  client.addEndpoints(configuredEndpoints);
 }
 
-function report(error: unknown, io: Io): number {
+function reportError(error: unknown, io: Io): number {
   if (error instanceof EtcdctlUsageError) {
-    const { mark, command } = error.details;
+    const { mark: punctuation, command } = error.details;
     const text = typeof command === 'string' ? commandHelp(command) : undefined;
-    io.stdout(`Incorrect Usage${String(mark)} ${error.message}\n\n${text ?? globalHelp()}`);
+    io.stdout(`Incorrect Usage${String(punctuation)} ${error.message}\n\n${text ?? globalHelp()}`);
     io.stderr(`${error.message}\n`);
     return 1;
   }
@@ -188,12 +188,14 @@ async function readCredentials(
   { global }: Parsed,
   io: Io,
 ): Promise<{ readonly username?: string; readonly password?: string }> {
-  const ofV3 = io.isFree === true ? io.environment : {};
+  const v3Environment = io.isFree === true ? io.environment : {};
   const flag = global.get('username')?.[0] ?? global.get('user')?.[0];
-  const given = flag ?? (io.environment['ETCDCTL_USERNAME'] || ofV3['ETCDCTL_USER']) ?? '';
-  if (given === '') return {};
-  const separate = global.get('password')?.[0] ?? ofV3['ETCDCTL_PASSWORD'] ?? '';
-  if (separate !== '' && !given.includes(':')) return { username: given, password: separate };
-  const { user, password } = splitUser(given);
+  const userSpec =
+    flag ?? (io.environment['ETCDCTL_USERNAME'] || v3Environment['ETCDCTL_USER']) ?? '';
+  if (userSpec === '') return {};
+  const separatePassword = global.get('password')?.[0] ?? v3Environment['ETCDCTL_PASSWORD'] ?? '';
+  if (separatePassword !== '' && !userSpec.includes(':'))
+    return { username: userSpec, password: separatePassword };
+  const { user, password } = splitUser(userSpec);
   return { username: user, password: password ?? (await io.readPassword('Password: ')) };
 }

@@ -15,46 +15,47 @@ export function lacksV2({ details }: ClientError): boolean {
 
 /** Formats the full message. Like the original, it lists the reasons twice, the second time one per line. */
 export function unavailableText(error: ClientError): string {
-  const again = goReasons(error).join('');
-  return `Error:  ${unavailableReason(error)}\n${again}${again === '' ? '' : '\n'}`;
+  const reasonLines = formatGoErrors(error).join('');
+  return `Error:  ${unavailableReason(error)}\n${reasonLines}${reasonLines === '' ? '' : '\n'}`;
 }
 
 /** Formats only the reason, as the member commands print it. */
 export function unavailableReason(error: ClientError): string {
   if (error.details['timedOut'] === true) return 'context deadline exceeded';
-  const reasons = goReasons(error).join('; ');
+  const reasons = formatGoErrors(error).join('; ');
   return `client: etcd cluster is unavailable or misconfigured; ${reasons}`;
 }
 
 /** Returns one line per endpoint, or none if the request timed out. */
-function goReasons({ details }: ClientError): readonly string[] {
+function formatGoErrors({ details }: ClientError): readonly string[] {
   if (details['timedOut'] === true) return [];
   const attempts = (details['attempts'] ?? []) as readonly Attempt[];
-  return attempts.map((attempt, i) => `error #${i}: ${goReason(attempt)}\n`);
+  return attempts.map((attempt, i) => `error #${i}: ${formatGoError(attempt)}\n`);
 }
 
 /** Translates the most common failures into the messages of Go's net package and etcd's client. */
-function goReason({ endpoint, cause }: Attempt): string {
+function formatGoError({ endpoint, cause }: Attempt): string {
   const text = errorMessage(cause);
   const scheme = /^([^:]*):/.exec(endpoint)?.[1] ?? '';
   if (scheme !== 'http' && scheme !== 'https') return `unsupported protocol scheme "${scheme}"`;
-  const refused = /^connect ECONNREFUSED (\S+)$/.exec(text)?.[1];
-  if (refused !== undefined) return `dial tcp ${refused}: connect: connection refused`;
+  const refusedAddress = /^connect ECONNREFUSED (\S+)$/.exec(text)?.[1];
+  if (refusedAddress !== undefined)
+    return `dial tcp ${refusedAddress}: connect: connection refused`;
   if (/^no response within \d+ ms$/.test(text)) {
     return `client: endpoint ${endpoint} exceeded header timeout`;
   }
-  const cure = certificateCures.get(systemErrorCode(cause) ?? '') ?? certificateCures.get(text);
-  return cure === undefined ? text : `${text}. ${cure}`;
+  const advice = certificateAdvice.get(systemErrorCode(cause) ?? '') ?? certificateAdvice.get(text);
+  return advice === undefined ? text : `${text}. ${advice}`;
 }
 
-const nameCa = 'Pass its CA certificate with --ca-file';
+const caFileAdvice = 'Pass its CA certificate with --ca-file';
 
 /** Advice for a rejected server certificate, keyed by Node's error code or OpenSSL's message. */
-const certificateCures: ReadonlyMap<string, string> = new Map([
-  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', nameCa],
-  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', nameCa],
-  ['DEPTH_ZERO_SELF_SIGNED_CERT', nameCa],
-  ['SELF_SIGNED_CERT_IN_CHAIN', nameCa],
+const certificateAdvice: ReadonlyMap<string, string> = new Map([
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', caFileAdvice],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', caFileAdvice],
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', caFileAdvice],
+  ['SELF_SIGNED_CERT_IN_CHAIN', caFileAdvice],
   ['CERT_HAS_EXPIRED', 'The server needs a new certificate'],
   [
     'CA signature digest algorithm too weak',

@@ -12,7 +12,7 @@ import { watchResponses } from '../v3/watch.js';
 import { EtcdctlExit, otherApiOptions } from './context.js';
 import type { CommandContext } from './context.js';
 
-const accessRefusals = [
+const accessFailures = [
   failures.emptyUserName,
   failures.authenticationFailed,
   failures.permissionDenied,
@@ -25,21 +25,21 @@ const accessRefusals = [
 export async function printFromV3(
   context: CommandContext,
   key: string,
-  inV2: EtcdApiError,
+  v2Error: EtcdApiError,
 ): Promise<boolean> {
   const { signal, stdout } = context;
   const { print, pair } = displayOf('simple', false, stdout);
   try {
-    const found = await withV3(context, signal, async (caller) => {
+    const keyValue = await withV3(context, signal, async (caller) => {
       return (await caller.call('range', { key: bytesOf(key) }, { signal })).kvs[0];
     });
-    if (found !== undefined) print(pair(found));
-    return found !== undefined;
+    if (keyValue !== undefined) print(pair(keyValue));
+    return keyValue !== undefined;
   } catch (error) {
     // v2 scripts run without v3 credentials and match on the v2 error text, so include it.
-    const isRefused = accessRefusals.some((refusal) => isEtcd3Failure(error, refusal));
-    const ofV2 = isRefused ? `In the v2 API: ${inV2.message} [${inV2.index}]\n` : '';
-    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${ofV2}`);
+    const isDenied = accessFailures.some((failure) => isEtcd3Failure(error, failure));
+    const v2Detail = isDenied ? `In the v2 API: ${v2Error.message} [${v2Error.index}]\n` : '';
+    throw new EtcdctlExit(4, `Error:  v3 API: ${errorText(error)}\n${v2Detail}`);
   }
 }
 
@@ -48,11 +48,11 @@ export async function watchV3(
   context: CommandContext,
   key: string,
   signal: AbortSignal,
-  onBegin: () => void,
+  onStarted: () => void,
 ): Promise<void> {
   const display = displayOf('simple', false, context.stdout);
   await withV3(context, signal, async (caller) => {
-    for await (const response of watchResponses(caller, { key: bytesOf(key) }, signal, onBegin)) {
+    for await (const response of watchResponses(caller, { key: bytesOf(key) }, signal, onStarted)) {
       display.show(watchAnswer(response, display));
     }
   });

@@ -17,8 +17,11 @@ export function wantedHelp({ global, command, flags, words }: Parsed): string | 
     if (text === undefined) throw noSuchTopic(topic);
     return text;
   }
-  const [group = '', part] = command.split(' ');
-  if (groups[group] !== undefined && (part === undefined || part === 'help' || part === 'h')) {
+  const [group = '', subcommand] = command.split(' ');
+  if (
+    groups[group] !== undefined &&
+    (subcommand === undefined || subcommand === 'help' || subcommand === 'h')
+  ) {
     return commandHelp(words[0] === undefined ? group : `${group} ${words[0]}`);
   }
   return flags.has('help') ? commandHelp(command) : undefined;

@@ -17,44 +17,44 @@ export type Api = '2' | '3';
  * `variable` (the value of ETCDCTL_API) decides. If it is unset, the flags and arguments decide
  * (`get --prefix a` and `get a b` are v3), and the default is v2.
  */
-export function apiOf(given: readonly string[], variable?: string): Api {
-  const words = given[0] === 'help' ? given.slice(1) : given;
+export function apiOf(argv: readonly string[], variable?: string): Api {
+  const args = argv[0] === 'help' ? argv.slice(1) : argv;
   if (variable === undefined) {
     // Either API's credential flags are accepted, so they decide only if the rest of the line fits
     // both APIs.
-    const [fitsV2, fitsV3] = [fitV2(words, true) === 'all', isWholeV3Command(words)];
+    const [fitsV2, fitsV3] = [matchV2(args, true) === 'all', isValidV3Command(args)];
     if (fitsV2 !== fitsV3) return fitsV2 ? '2' : '3';
   }
-  const [inV2, inV3] = [fitV2(words), fitV3(words)];
-  if (inV2 === 'no' || inV3 === 'no') return inV2 === 'no' && inV3 !== 'no' ? '3' : '2';
+  const [v2Match, v3Match] = [matchV2(args), matchV3(args)];
+  if (v2Match === 'no' || v3Match === 'no') return v2Match === 'no' && v3Match !== 'no' ? '3' : '2';
   if (variable !== undefined) return variable === '3' ? '3' : '2';
-  return inV2 === 'command' && inV3 === 'all' ? '3' : '2';
+  return v2Match === 'command' && v3Match === 'all' ? '3' : '2';
 }
 
 /**
  * Whether the command line is also valid in v3 and targets the same cluster there. v3 reads neither
  * ETCDCTL_ENDPOINT nor ETCDCTL_PEERS.
  */
-export function servesForV3(words: readonly string[], environment: Io['environment']): boolean {
-  const ofV2 = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
-  return !ofV2.some(Boolean) && fitV3(words, true) === 'all';
+export function servesForV3(args: readonly string[], environment: Io['environment']): boolean {
+  const v2OnlyVariables = [environment['ETCDCTL_ENDPOINT'], environment['ETCDCTL_PEERS']];
+  return !v2OnlyVariables.some(Boolean) && matchV3(args, true) === 'all';
 }
 
 /**
  * Whether etcdctl handles the command without a cluster, as it does for help, the version and
  * commands on files.
  */
-export function needsNoStore(words: readonly string[], api: Api): boolean {
+export function needsNoStore(args: readonly string[], api: Api): boolean {
   try {
     if (api === '2') {
-      const parsed = parseCommandLine(words);
+      const parsed = parseCommandLine(args);
       return (
         parsed.global.has('version') ||
         parsed.command === 'backup' ||
         wantedHelp(parsed) !== undefined
       );
     }
-    const { name, rest } = findCommand(words);
+    const { name, rest } = findCommand(args);
     const parsed = parseWords(rest, [...commandFlags(name), ...globalFlags, helpFlag]);
     const [topic = 'help'] = parsed.words;
     return name === '' ? topic === 'help' : isOffline(name) || parsed.flags.bool('help');
@@ -68,47 +68,48 @@ export function needsNoStore(words: readonly string[], api: Api): boolean {
  * How well a command line matches an API. "no" means that the API lacks the command, "command" that
  * it has the command, and "all" that it also accepts the flags and arguments.
  */
-type Fit = 'no' | 'command' | 'all';
+type Match = 'no' | 'command' | 'all';
 
-function fitV2(words: readonly string[], isFree = false): Fit {
-  const has = (name: string): boolean => name in commands || name in groups;
+function matchV2(args: readonly string[], mayUseBothApis = false): Match {
+  const hasCommand = (name: string): boolean => name in commands || name in groups;
   try {
-    const parsed = parseCommandLine(words, isFree);
-    if (!has(parsed.command)) return 'no';
-    const wordsMax = commands[parsed.command]?.words.match(/[<[]/g)?.length ?? 0;
+    const parsed = parseCommandLine(args, mayUseBothApis);
+    if (!hasCommand(parsed.command)) return 'no';
+    const argsMax = commands[parsed.command]?.words.match(/[<[]/g)?.length ?? 0;
     // After a key, v2 treats an unknown flag as another argument. Nothing after "--" is a flag.
-    const end = words.includes('--') ? words.length - words.indexOf('--') - 1 : 0;
-    const mayBeFlags = parsed.words.slice(0, parsed.words.length - end);
-    const isOfV3 = parsed.words.length > wordsMax || mayBeFlags.some((one) => /^--?\w/.test(one));
-    return isOfV3 ? 'command' : 'all';
+    const literalArgCount = args.includes('--') ? args.length - args.indexOf('--') - 1 : 0;
+    const mayBeFlags = parsed.words.slice(0, parsed.words.length - literalArgCount);
+    const looksLikeV3 =
+      parsed.words.length > argsMax || mayBeFlags.some((arg) => /^--?\w/.test(arg));
+    return looksLikeV3 ? 'command' : 'all';
   } catch {
-    const { name } = findCommand(words);
-    return name === '' || has(name) ? 'command' : 'no';
+    const { name } = findCommand(args);
+    return name === '' || hasCommand(name) ? 'command' : 'no';
   }
 }
 
-function fitV3(words: readonly string[], isFree = false): Fit {
-  if (findCommand(words, isFree ? freeEtcdctl : etcdctl).name === '') return 'no';
-  return parseV3(words, isFree) === undefined ? 'command' : 'all';
+function matchV3(args: readonly string[], mayUseBothApis = false): Match {
+  if (findCommand(args, mayUseBothApis ? freeEtcdctl : etcdctl).name === '') return 'no';
+  return parseV3(args, mayUseBothApis) === undefined ? 'command' : 'all';
 }
 
-function isWholeV3Command(words: readonly string[]): boolean {
-  const parsed = parseV3(words, true);
+function isValidV3Command(args: readonly string[]): boolean {
+  const parsed = parseV3(args, true);
   if (parsed === undefined || commandOf(parsed.name) === undefined) return false;
   // v2 takes peer URLs as a second argument, whereas v3 takes them as a flag.
   return !(parsed.name.startsWith('member ') && parsed.words.length > 1);
 }
 
 function parseV3(
-  words: readonly string[],
-  isFree: boolean,
+  args: readonly string[],
+  mayUseBothApis: boolean,
 ): { readonly name: string; readonly words: readonly string[] } | undefined {
-  const set = isFree ? freeEtcdctl : etcdctl;
-  const { name, rest } = findCommand(words, set);
+  const commandSet = mayUseBothApis ? freeEtcdctl : etcdctl;
+  const { name, rest } = findCommand(args, commandSet);
   try {
     return {
       name,
-      words: parseWords(rest, [...commandFlags(name), ...set.globalFlags, helpFlag]).words,
+      words: parseWords(rest, [...commandFlags(name), ...commandSet.globalFlags, helpFlag]).words,
     };
   } catch {
     return undefined;

@@ -12,7 +12,7 @@ export type Command = {
 
 const cluster = bool('cluster', "use all endpoints from the cluster's member list");
 const peerUrls = text('peer-urls', 'comma-separated peer URLs of the member');
-const rights = [
+const rangeFlags = [
   bool('from-key', 'all keys that are greater than or equal to the given key'),
   bool('prefix', 'all keys with the given prefix'),
 ];
@@ -59,7 +59,7 @@ export const commands = {
   del: {
     words: '[options] <key> [range_end]',
     usage: 'Deletes a key or a range of keys',
-    flags: [...rights, bool('prev-kv', 'print the deleted key-value pairs')],
+    flags: [...rangeFlags, bool('prev-kv', 'print the deleted key-value pairs')],
   },
   'downgrade cancel': { words: '', usage: 'Cancels a downgrade' },
   'downgrade enable': {
@@ -97,7 +97,7 @@ export const commands = {
     flags: [
       text('consistency', 'l (linearizable) or s (serializable)', 'l'),
       bool('count-only', 'print only the number of keys; requires --write-out=fields or json'),
-      ...rights,
+      ...rangeFlags,
       bool('keys-only', 'print only the keys'),
       int('limit', 'maximum number of keys'),
       int('max-create-rev', 'only keys created at or before this revision'),
@@ -189,13 +189,13 @@ export const commands = {
   'role grant-permission': {
     words: '[options] <role name> <permission type> <key> [endkey]',
     usage: 'Grants a role read, write or readwrite permission on keys',
-    flags: rights,
+    flags: rangeFlags,
   },
   'role list': { words: '', usage: 'Lists all roles' },
   'role revoke-permission': {
     words: '<role name> <key> [endkey]',
     usage: 'Revokes a permission from a role',
-    flags: rights,
+    flags: rangeFlags,
   },
   'snapshot restore': {
     words: '<filename> [options]',

@@ -15,14 +15,14 @@ export type Connection = Omit<EtcdClientOptions, 'endpoints'>;
 export async function endpointsOf(flags: Flags, io: Io): Promise<readonly Endpoint[]> {
   const domain = flags.text('discovery-srv');
   if (domain !== '') {
-    const found = await discover(domain, io.resolveSrv, flags.text('discovery-srv-name')).catch(
+    const urls = await discover(domain, io.resolveSrv, flags.text('discovery-srv-name')).catch(
       (error: unknown) => {
         throw new Exit('error', errorMessage(error));
       },
     );
     const isAllowed = (url: string): boolean =>
       url.startsWith('https:') || flags.bool('insecure-discovery');
-    return found.filter(isAllowed).map((url) => ({ name: url, url }));
+    return urls.filter(isAllowed).map((url) => ({ name: url, url }));
   }
   const names = flags.text('endpoints').split(',');
   const endpoints = names.map((name) => name.trim()).flatMap((name) => endpointOf(name, flags));
@@ -50,13 +50,13 @@ export async function connectionOf(flags: Flags, io: Io): Promise<Connection> {
       (name) => flags.text(name),
       (name) => flags.isGiven(name),
     ),
-    ...(await credentialsOf(flags, io)),
+    ...(await readCredentials(flags, io)),
   };
   if (!flags.bool('debug')) return options;
   const onRequest: Connection['onRequest'] = (endpoint, { path, body = '' }) => {
     // Auth requests contain passwords.
-    const shown = path.includes('/auth/') ? '...' : body;
-    io.stderr(`POST ${endpoint}${path} ${shown}\n`);
+    const loggedBody = path.includes('/auth/') ? '...' : body;
+    io.stderr(`POST ${endpoint}${path} ${loggedBody}\n`);
   };
   return { ...options, onRequest };
 }
@@ -64,11 +64,11 @@ export async function connectionOf(flags: Flags, io: Io): Promise<Connection> {
 /** `flagValue` returns the value of the `cacert`, `cert` or `key` flag. */
 export function tlsOf(
   io: Io,
-  text: (name: string) => string,
+  flagValue: (name: string) => string,
   isGiven: (name: string) => boolean,
 ): Pick<Connection, 'ca' | 'cert' | 'key' | 'ciphers'> {
   const file = (name: string): string | undefined => {
-    const path = text(name);
+    const path = flagValue(name);
     if (path !== '') return path;
     if (isGiven(name)) throw badArguments(`empty string is passed to --${name} option`);
     return undefined;
@@ -81,13 +81,13 @@ export function tlsOf(
   }
 }
 
-async function credentialsOf(
+async function readCredentials(
   flags: Flags,
   io: Io,
 ): Promise<Pick<Connection, 'username' | 'password'>> {
-  const [given, password] = [flags.text('user'), flags.text('password')];
-  if (given === '') return {};
-  if (password !== '') return { username: given, password };
-  const { user, password: inside } = splitUser(given);
-  return { username: user, password: inside ?? (await io.readPassword('Password: ')) };
+  const [userSpec, password] = [flags.text('user'), flags.text('password')];
+  if (userSpec === '') return {};
+  if (password !== '') return { username: userSpec, password };
+  const { user, password: inlinePassword } = splitUser(userSpec);
+  return { username: user, password: inlinePassword ?? (await io.readPassword('Password: ')) };
 }

@@ -7,47 +7,47 @@ import { hexOf, quoted } from './go-text.js';
 
 type KeyValue = MessageOf<typeof keyValue>;
 
-const forms = ['simple', 'fields', 'json', 'protobuf', 'table'] as const;
-export type Form = (typeof forms)[number];
+const outputFormats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const;
+export type OutputFormat = (typeof outputFormats)[number];
 
 /**
  * For each supported format, a function that renders the complete output as a byte string.
  * Requesting any other format is an error.
  */
-export type Answer = Partial<Readonly<Record<Form, () => string>>>;
+export type Answer = Partial<Readonly<Record<OutputFormat, () => string>>>;
 
 export type Display = {
-  readonly form: Form;
+  readonly form: OutputFormat;
   /** Prints a byte string (one character per byte). */
   readonly print: (text: string) => void;
-  readonly show: (answer: Answer) => void;
+  readonly show: (renderers: Answer) => void;
   /** Formats a key and its value as the lines of the simple format. */
   readonly pair: (kv: KeyValue, valueOnly?: boolean) => string;
 };
 
 export function displayOf(
-  wanted: string,
+  formatName: string,
   isHex: boolean,
   write: (bytes: Uint8Array) => void,
 ): Display {
-  const form = forms.find((one) => one === wanted);
-  if (form === undefined) throw new Exit('badFeature', 'unsupported output format');
+  const format = outputFormats.find((candidate) => candidate === formatName);
+  if (format === undefined) throw new Exit('badFeature', 'unsupported output format');
   const print = (text: string): void => {
     if (text !== '') write(Buffer.from(text, 'latin1'));
   };
-  const shown = isHex ? hexOf : (bytes: string): string => bytes;
+  const formatBytes = isHex ? hexOf : (bytes: string): string => bytes;
   return {
-    form,
+    form: format,
     print,
-    show: (answer) => {
-      const render = answer[form];
+    show: (renderers) => {
+      const render = renderers[format];
       if (render === undefined) {
-        throw new Exit('badFeature', `${form} not supported as output format`);
+        throw new Exit('badFeature', `${format} not supported as output format`);
       }
       print(render());
     },
     pair: ({ key, value }, valueOnly = false) =>
-      `${valueOnly ? '' : `${shown(key)}\n`}${shown(value)}\n`,
+      `${valueOnly ? '' : `${formatBytes(key)}\n`}${formatBytes(value)}\n`,
   };
 }
 
@@ -63,33 +63,33 @@ export function messageForms<T extends object>(
 }
 
 export function tableForms(
-  heads: readonly string[],
+  headers: readonly string[],
   rows: readonly (readonly string[])[],
 ): Required<Pick<Answer, 'simple' | 'table'>> {
   return {
     simple: () => rows.map((row) => `${row.join(', ')}\n`).join(''),
-    table: () => tableOf(heads, rows),
+    table: () => renderTable(headers, rows),
   };
 }
 
 /** Renders a table with borders. */
-function tableOf(heads: readonly string[], rows: readonly (readonly string[])[]): string {
-  const titles = heads.map((head) => head.toUpperCase());
+function renderTable(headers: readonly string[], rows: readonly (readonly string[])[]): string {
+  const titles = headers.map((header) => header.toUpperCase());
   const widths = titles.map((title, column) =>
     Math.max(title.length, ...rows.map((row) => (row[column] ?? '').length)),
   );
   const rule = `+${widths.map((width) => '-'.repeat(width + 2)).join('+')}+\n`;
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`;
-  const head = line(titles.map((title, column) => centred(title, widths[column] ?? 0)));
+  const headerLine = line(titles.map((title, column) => center(title, widths[column] ?? 0)));
   const body = rows.map((row) =>
     line(row.map((cell, column) => cell.padStart(widths[column] ?? 0))),
   );
-  return `${rule}${head}${rule}${body.join('')}${rule}`;
+  return `${rule}${headerLine}${rule}${body.join('')}${rule}`;
 }
 
-function centred(text: string, width: number): string {
-  const before = Math.floor((width - text.length) / 2);
-  return text.padStart(text.length + before).padEnd(width);
+function center(text: string, width: number): string {
+  const leftPadding = Math.floor((width - text.length) / 2);
+  return text.padStart(text.length + leftPadding).padEnd(width);
 }
 
 /** Formats one line of the `fields` format. Strings are quoted as in Go. */
@@ -106,13 +106,13 @@ export function headerFields(header: ResponseHeader | undefined): string {
   );
 }
 
-export function pairFields(kv: KeyValue, before = ''): string {
+export function pairFields(kv: KeyValue, prefix = ''): string {
   return (
-    fieldLine(`${before}Key`, kv.key) +
-    fieldLine(`${before}CreateRevision`, kv.createRevision) +
-    fieldLine(`${before}ModRevision`, kv.modRevision) +
-    fieldLine(`${before}Version`, kv.version) +
-    fieldLine(`${before}Value`, kv.value) +
-    fieldLine(`${before}Lease`, kv.lease)
+    fieldLine(`${prefix}Key`, kv.key) +
+    fieldLine(`${prefix}CreateRevision`, kv.createRevision) +
+    fieldLine(`${prefix}ModRevision`, kv.modRevision) +
+    fieldLine(`${prefix}Version`, kv.version) +
+    fieldLine(`${prefix}Value`, kv.value) +
+    fieldLine(`${prefix}Lease`, kv.lease)
   );
 }

@@ -15,10 +15,10 @@ export function runDowngrade(action: keyof typeof actions): (context: Context) =
       if (version === '') throw badArguments('target version not provided');
     }
     const request = { action: actions[action], version: action === 'cancel' ? '' : version };
-    const answer = await caller.call('downgrade', request, limits);
+    const response = await caller.call('downgrade', request, limits);
     show({
-      simple: () => `Downgrade ${action} success, cluster version ${answer.version}\n`,
-      ...messageForms(rpcs.downgrade.response, answer),
+      simple: () => `Downgrade ${action} success, cluster version ${response.version}\n`,
+      ...messageForms(rpcs.downgrade.response, response),
     });
   };
 }

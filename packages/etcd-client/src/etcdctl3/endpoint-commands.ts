@@ -14,12 +14,12 @@ import { goJson, jsonText } from './go-json.js';
 import { durationText, sizeText } from './go-text.js';
 
 /** Returns the configured endpoints or, with --cluster, those of all members. */
-async function endpointsOf(context: Context): Promise<readonly Endpoint[]> {
+async function targetEndpoints(context: Context): Promise<readonly Endpoint[]> {
   const { flags, caller, endpoints, limits } = context;
   if (!flags.bool('cluster')) return endpoints;
   const { members } = await caller.call('memberList', {}, limits).catch((error: unknown) => {
-    const why = errorText(error);
-    throw new Exit('error', `failed to fetch endpoints from etcd cluster member list: ${why}`);
+    const reason = errorText(error);
+    throw new Exit('error', `failed to fetch endpoints from etcd cluster member list: ${reason}`);
   });
   return members.flatMap(({ clientUrls }) => clientUrls.flatMap((url) => endpointOf(url, flags)));
 }
@@ -33,81 +33,83 @@ type Health = {
 
 export async function runEndpointHealth(context: Context): Promise<void> {
   const { form, io, show } = context;
-  const endpoints = await endpointsOf(context);
-  const all = await Promise.all(endpoints.map((endpoint) => healthOf(context, endpoint)));
+  const endpoints = await targetEndpoints(context);
+  const results = await Promise.all(endpoints.map((endpoint) => checkHealth(context, endpoint)));
   if (form === 'simple') {
-    for (const { endpoint, error, took } of all) {
-      const said =
+    for (const { endpoint, error, took } of results) {
+      const status =
         error === ''
           ? `healthy: successfully committed proposal: took = ${took}`
           : `unhealthy: failed to commit proposal: ${error}`;
-      io.stderr(`${endpoint} is ${said}\n`);
+      io.stderr(`${endpoint} is ${status}\n`);
     }
   } else {
-    const rows = all.map(({ endpoint, health, took, error }) => {
+    const rows = results.map(({ endpoint, health, took, error }) => {
       return [endpoint, String(health), took, error];
     });
     show({
       table: tableForms(['endpoint', 'health', 'took', 'error'], rows).table,
       fields: () =>
-        all
+        results
           .map(({ endpoint, health, took, error }) => {
-            const plain = `"Took" : ${took}\n"Error" : ${error}\n\n`;
-            return fieldLine('Endpoint', endpoint) + fieldLine('Health', health) + plain;
+            const unquotedFields = `"Took" : ${took}\n"Error" : ${error}\n\n`;
+            return fieldLine('Endpoint', endpoint) + fieldLine('Health', health) + unquotedFields;
           })
           .join(''),
       json: () => {
-        const list = all.map(({ error, ...one }) => (error === '' ? one : { ...one, error }));
+        const list = results.map(({ error, ...fields }) =>
+          error === '' ? fields : { ...fields, error },
+        );
         return `${JSON.stringify(list)}\n`;
       },
     });
   }
-  if (all.some(({ health }) => !health)) throw new Exit('error', 'unhealthy cluster');
+  if (results.some(({ health }) => !health)) throw new Exit('error', 'unhealthy cluster');
 }
 
 /** An endpoint is healthy if it serves a quorum read and has no active alarm. */
-async function healthOf(context: Context, endpoint: Endpoint): Promise<Health> {
+async function checkHealth(context: Context, endpoint: Endpoint): Promise<Health> {
   const { limits } = context;
   const caller = context.callerAt(endpoint);
-  const begun = caller.clock.now();
+  const startedAt = caller.clock.now();
   let error = '';
   try {
-    await caller.call('range', { key: 'health' }, limits).catch((refused: unknown) => {
+    await caller.call('range', { key: 'health' }, limits).catch((readError: unknown) => {
       // A "permission denied" error also comes after the quorum round, so it counts as healthy.
-      if (!isEtcd3Failure(refused, failures.permissionDenied)) throw refused;
+      if (!isEtcd3Failure(readError, failures.permissionDenied)) throw readError;
     });
     const { alarms } = await caller.call('alarm', {}, limits);
     const names = alarms.map(({ alarm }) => alarmNames[alarm] ?? alarm);
     if (names.length > 0) error = `Active Alarm(s): ${names.join(', ')}`;
-  } catch (thrown) {
-    error = errorText(thrown);
+  } catch (cause) {
+    error = errorText(cause);
   }
-  const took = durationText(caller.clock.now() - begun);
+  const took = durationText(caller.clock.now() - startedAt);
   return { endpoint: endpoint.name, health: error === '', took, error };
 }
 
 /** Queries the endpoints sequentially. `describeFailure` returns the message for an endpoint that fails. */
-async function askEach<T>(
+async function queryEachEndpoint<T>(
   context: Context,
-  ask: (endpoint: Endpoint) => Promise<T>,
-  complain: (endpoint: string) => string,
+  query: (endpoint: Endpoint) => Promise<T>,
+  describeFailure: (endpoint: string) => string,
 ): Promise<{ readonly answers: readonly T[]; readonly failure: string | undefined }> {
-  const answers: T[] = [];
+  const results: T[] = [];
   let failure: string | undefined;
-  for (const endpoint of await endpointsOf(context)) {
+  for (const endpoint of await targetEndpoints(context)) {
     try {
-      answers.push(await ask(endpoint));
+      results.push(await query(endpoint));
     } catch (error) {
       failure = errorText(error);
-      context.io.stderr(`${complain(endpoint.name)} (${failure})\n`);
+      context.io.stderr(`${describeFailure(endpoint.name)} (${failure})\n`);
     }
   }
-  return { answers, failure };
+  return { answers: results, failure };
 }
 
 export async function runEndpointStatus(context: Context): Promise<void> {
   const { limits, show } = context;
-  const { answers, failure } = await askEach(
+  const { answers: results, failure } = await queryEachEndpoint(
     context,
     async (endpoint) => ({
       endpoint: endpoint.name,
@@ -115,20 +117,20 @@ export async function runEndpointStatus(context: Context): Promise<void> {
     }),
     (endpoint) => `Failed to get the status of endpoint ${endpoint}`,
   );
-  const rows = answers.map(({ endpoint, status }) => [endpoint, ...statusCells(status)]);
+  const rows = results.map(({ endpoint, status }) => [endpoint, ...statusCells(status)]);
   show({
-    ...tableForms(['endpoint', ...statusHeads], rows),
+    ...tableForms(['endpoint', ...statusHeaders], rows),
     fields: () =>
-      answers.map(({ endpoint, status }) => `${statusFields(status, endpoint)}\n`).join(''),
+      results.map(({ endpoint, status }) => `${statusFields(status, endpoint)}\n`).join(''),
     json: () =>
-      listed(answers, ({ endpoint, status }) => {
+      jsonArray(results, ({ endpoint, status }) => {
         return `{"Endpoint":${jsonText(endpoint)},"Status":${goJson(rpcs.status.response, status)}}`;
       }),
   });
   if (failure !== undefined) throw new Exit('error');
 }
 
-const statusHeads = [
+const statusHeaders = [
   'ID',
   'version',
   'storage version',
@@ -191,7 +193,7 @@ function statusFields(status: ResponseOf<'status'>, endpoint: string): string {
 export async function runEndpointHashKv(context: Context): Promise<void> {
   const { flags, limits, show } = context;
   const revision = flags.int('rev');
-  const { answers, failure } = await askEach(
+  const { answers: results, failure } = await queryEachEndpoint(
     context,
     async (endpoint) => ({
       endpoint: endpoint.name,
@@ -202,34 +204,34 @@ export async function runEndpointHashKv(context: Context): Promise<void> {
   show({
     ...tableForms(
       ['endpoint', 'hash', 'hash_revision'],
-      answers.map(({ endpoint, hash }) => [endpoint, String(hash.hash), String(hash.hashRevision)]),
+      results.map(({ endpoint, hash }) => [endpoint, String(hash.hash), String(hash.hashRevision)]),
     ),
     fields: () =>
-      answers
+      results
         .map(({ endpoint, hash }) => {
-          const facts = fieldLine('Endpoint', endpoint) + fieldLine('Hash', hash.hash);
+          const hashFields = fieldLine('Endpoint', endpoint) + fieldLine('Hash', hash.hash);
           const revision = fieldLine('HashRevision', hash.hashRevision);
-          return `${headerFields(hash.header)}${facts}${revision}\n`;
+          return `${headerFields(hash.header)}${hashFields}${revision}\n`;
         })
         .join(''),
     json: () =>
-      listed(answers, ({ endpoint, hash }) => {
+      jsonArray(results, ({ endpoint, hash }) => {
         return `{"Endpoint":${jsonText(endpoint)},"HashKV":${goJson(rpcs.hashKv.response, hash)}}`;
       }),
   });
   if (failure !== undefined) throw new Exit('error', failure);
 }
 
-function listed<T>(elements: readonly T[], json: (element: T) => string): string {
-  return `[${elements.map(json).join(',')}]\n`;
+function jsonArray<T>(elements: readonly T[], toJson: (element: T) => string): string {
+  return `[${elements.map(toJson).join(',')}]\n`;
 }
 
 export async function runDefrag(context: Context): Promise<void> {
   if (context.flags.text('data-dir') !== '') {
-    const how = 'omit --data-dir to defragment a running member';
-    throw new Exit('badFeature', `this etcdctl cannot defragment a data directory: ${how}`);
+    const advice = 'omit --data-dir to defragment a running member';
+    throw new Exit('badFeature', `this etcdctl cannot defragment a data directory: ${advice}`);
   }
-  const { failure } = await askEach(
+  const { failure } = await queryEachEndpoint(
     context,
     async (endpoint) => {
       await context.callerAt(endpoint).call('defragment', {}, context.limits);
@@ -251,16 +253,16 @@ export async function runAlarmList(context: Context): Promise<void> {
 export async function runAlarmDisarm(context: Context): Promise<void> {
   const { words, caller, limits } = context;
   if (words.length > 0) throw badArguments('alarm disarm command accepts no arguments');
-  const listed = await caller.call('alarm', {}, limits);
+  const response = await caller.call('alarm', {}, limits);
   const alarms = [];
-  for (const alarm of listed.alarms) {
+  for (const alarm of response.alarms) {
     alarms.push(...(await caller.call('alarm', { ...alarm, action: 2 }, limits)).alarms);
   }
-  showAlarms(context, { ...listed, alarms });
+  showAlarms(context, { ...response, alarms });
 }
 
-function showAlarms({ show }: Context, answer: ResponseOf<'alarm'>): void {
-  const { alarms, header } = answer;
+function showAlarms({ show }: Context, response: ResponseOf<'alarm'>): void {
+  const { alarms, header } = response;
   show({
     simple: () =>
       alarms
@@ -273,7 +275,7 @@ function showAlarms({ show }: Context, answer: ResponseOf<'alarm'>): void {
           return `${fieldLine('MemberID', memberId)}"AlarmType" : ${alarmNames[alarm] ?? alarm}\n\n`;
         })
         .join(''),
-    ...messageForms(rpcs.alarm.response, answer),
+    ...messageForms(rpcs.alarm.response, response),
   });
 }
 
@@ -290,18 +292,18 @@ async function leaderEndpoints({ flags, caller, limits }: Context): Promise<read
 
 export async function runMoveLeader(context: Context): Promise<void> {
   const { words, limits, show } = context;
-  const word = onlyWord(words, 'move-leader command needs 1 argument');
-  const targetId = memberIdOf(word, (why) => why);
+  const arg = onlyWord(words, 'move-leader command needs 1 argument');
+  const targetId = memberIdOf(arg, (reason) => reason);
   const endpoints = context.choosesMember ? await leaderEndpoints(context) : context.endpoints;
   for (const endpoint of endpoints) {
     const caller = context.callerAt(endpoint);
     const { header, leader } = await caller.call('status', {}, limits);
     if (header?.memberId !== leader) continue;
-    const answer = await caller.call('moveLeader', { targetId }, limits);
+    const response = await caller.call('moveLeader', { targetId }, limits);
     const [from, to] = [leader, targetId].map((id) => id.toString(16));
     show({
       simple: () => `Leadership transferred from ${from} to ${to}\n`,
-      ...messageForms(rpcs.moveLeader.response, answer),
+      ...messageForms(rpcs.moveLeader.response, response),
     });
     return;
   }

@@ -8,47 +8,53 @@ import type { Flag } from './flags.js';
  * prefix of a name is accepted.
  */
 export function findCommand(
-  given: readonly string[],
+  argv: readonly string[],
   { commands, groups, globalFlags }: CommandSet = etcdctl,
 ): {
   readonly name: string;
   readonly rest: readonly string[];
 } {
-  const known = [...new Set(Object.keys(commands).map((name) => name.split(' ')[0] ?? ''))];
-  const first = wordAt(given, 0, globalFlags);
-  const group = first === undefined ? undefined : meant(given[first] ?? '', known);
-  if (first === undefined || group === undefined) return { name: '', rest: given };
-  const rest = given.filter((_, at) => at !== first);
+  const topLevelNames = [...new Set(Object.keys(commands).map((name) => name.split(' ')[0] ?? ''))];
+  const firstIndex = findPositional(argv, 0, globalFlags);
+  const group =
+    firstIndex === undefined
+      ? undefined
+      : resolveAbbreviation(argv[firstIndex] ?? '', topLevelNames);
+  if (firstIndex === undefined || group === undefined) return { name: '', rest: argv };
+  const rest = argv.filter((_, index) => index !== firstIndex);
   if (groups[group] === undefined) return { name: group, rest };
-  const parts = Object.keys(commands).flatMap((name) => {
+  const subcommands = Object.keys(commands).flatMap((name) => {
     return name.startsWith(`${group} `) ? [name.slice(group.length + 1)] : [];
   });
-  const second = wordAt(rest, first, globalFlags);
-  const part = second === undefined ? undefined : meant(rest[second] ?? '', parts);
-  if (part === undefined) return { name: group, rest };
-  return { name: `${group} ${part}`, rest: rest.filter((_, at) => at !== second) };
+  const secondIndex = findPositional(rest, firstIndex, globalFlags);
+  const subcommand =
+    secondIndex === undefined
+      ? undefined
+      : resolveAbbreviation(rest[secondIndex] ?? '', subcommands);
+  if (subcommand === undefined) return { name: group, rest };
+  return { name: `${group} ${subcommand}`, rest: rest.filter((_, index) => index !== secondIndex) };
 }
 
 /** Returns the index of the first argument at or after `from` that is neither a flag nor a flag's value. */
-function wordAt(
-  words: readonly string[],
+function findPositional(
+  args: readonly string[],
   from: number,
   globalFlags: readonly Flag[],
 ): number | undefined {
-  for (let at = from; at < words.length; at += 1) {
-    const word = words[at] ?? '';
-    if (word === '--') return undefined;
-    if (!word.startsWith('-')) return at;
+  for (let index = from; index < args.length; index += 1) {
+    const arg = args[index] ?? '';
+    if (arg === '--') return undefined;
+    if (!arg.startsWith('-')) return index;
     const flag = globalFlags.find(({ name, short }) => {
-      return word === `--${name}` || (short !== undefined && word === `-${short}`);
+      return arg === `--${name}` || (short !== undefined && arg === `-${short}`);
     });
-    if (flag !== undefined && flag.kind !== 'bool') at += 1;
+    if (flag !== undefined && flag.kind !== 'bool') index += 1;
   }
   return undefined;
 }
 
-function meant(word: string, names: readonly string[]): string | undefined {
-  if (word === '' || names.includes(word)) return word === '' ? undefined : word;
-  const possible = names.filter((name) => name.startsWith(word));
-  return possible.length === 1 ? possible[0] : undefined;
+function resolveAbbreviation(arg: string, names: readonly string[]): string | undefined {
+  if (arg === '' || names.includes(arg)) return arg === '' ? undefined : arg;
+  const matches = names.filter((name) => name.startsWith(arg));
+  return matches.length === 1 ? matches[0] : undefined;
 }

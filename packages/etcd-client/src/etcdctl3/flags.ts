@@ -33,17 +33,18 @@ export function text(name: string, usage: string, fallback = ''): Flag {
 }
 
 export class Flags {
-  readonly #known: ReadonlyMap<string, Flag>;
+  readonly #definitions: ReadonlyMap<string, Flag>;
   readonly #values = new Map<string, string>();
 
-  constructor(known: readonly Flag[]) {
-    this.#known = new Map(known.map((flag) => [flag.name, flag]));
+  constructor(definitions: readonly Flag[]) {
+    this.#definitions = new Map(definitions.map((flag) => [flag.name, flag]));
   }
 
   /** Throws `Exit` if `value` is invalid for the flag. `spelling` is the flag's name for the error message. */
-  set(name: string, value: string, as = `--${name}`): void {
-    const why = problemOf(this.#flag(name).kind, value);
-    if (why !== undefined) throw usage(`invalid argument "${value}" for "${as}" flag: ${why}`);
+  set(name: string, value: string, spelling = `--${name}`): void {
+    const problem = validateValue(this.#flag(name).kind, value);
+    if (problem !== undefined)
+      throw usageError(`invalid argument "${value}" for "${spelling}" flag: ${problem}`);
     this.#values.set(name, value);
   }
 
@@ -69,7 +70,7 @@ export class Flags {
   }
 
   #flag(name: string): Flag {
-    const flag = this.#known.get(name);
+    const flag = this.#definitions.get(name);
     if (flag === undefined) throw new Error(`there is no flag ${name}`);
     return flag;
   }
@@ -82,45 +83,55 @@ export type Parsed = {
 };
 
 /** Throws `UsageExit` for an unknown flag or an invalid value. */
-export function parseWords(given: readonly string[], known: readonly Flag[]): Parsed {
-  const flags = new Flags(known);
-  const words: string[] = [];
-  const left = [...given];
-  for (let word = left.shift(); word !== undefined; word = left.shift()) {
-    if (word === '--')
-      return { flags, words: [...words, ...left], wordsBeforeDashes: words.length };
-    if (word.startsWith('--')) readLong(word, left, known, flags);
-    else if (word.startsWith('-') && word !== '-') readShort(word, left, known, flags);
-    else words.push(word);
+export function parseWords(argv: readonly string[], definitions: readonly Flag[]): Parsed {
+  const flags = new Flags(definitions);
+  const args: string[] = [];
+  const remaining = [...argv];
+  for (let arg = remaining.shift(); arg !== undefined; arg = remaining.shift()) {
+    if (arg === '--')
+      return { flags, words: [...args, ...remaining], wordsBeforeDashes: args.length };
+    if (arg.startsWith('--')) readLong(arg, remaining, definitions, flags);
+    else if (arg.startsWith('-') && arg !== '-') readShort(arg, remaining, definitions, flags);
+    else args.push(arg);
   }
-  return { flags, words, wordsBeforeDashes: undefined };
+  return { flags, words: args, wordsBeforeDashes: undefined };
 }
 
-function readLong(word: string, left: string[], known: readonly Flag[], flags: Flags): void {
-  const [, name = '', value] = /^--([^=]*)(?:=([^]*))?$/.exec(word) ?? [];
-  const flag = known.find((one) => one.name === name);
-  if (flag === undefined) throw usage(`unknown flag: --${name}`);
-  const given = value ?? (flag.kind === 'bool' ? 'true' : left.shift());
-  if (given === undefined) throw usage(`flag needs an argument: --${name}`);
-  flags.set(name, given);
+function readLong(
+  arg: string,
+  remaining: string[],
+  definitions: readonly Flag[],
+  flags: Flags,
+): void {
+  const [, name = '', value] = /^--([^=]*)(?:=([^]*))?$/.exec(arg) ?? [];
+  const flag = definitions.find((candidate) => candidate.name === name);
+  if (flag === undefined) throw usageError(`unknown flag: --${name}`);
+  const flagValue = value ?? (flag.kind === 'bool' ? 'true' : remaining.shift());
+  if (flagValue === undefined) throw usageError(`flag needs an argument: --${name}`);
+  flags.set(name, flagValue);
 }
 
 /** Handles the forms `-i`, `-w json`, `-wjson`, `-w=json` and `-iw json`. */
-function readShort(word: string, left: string[], known: readonly Flag[], flags: Flags): void {
-  let rest = word.slice(1);
+function readShort(
+  arg: string,
+  remaining: string[],
+  definitions: readonly Flag[],
+  flags: Flags,
+): void {
+  let rest = arg.slice(1);
   while (rest !== '') {
     const letter = rest.slice(0, 1);
-    const flag = known.find(({ short }) => short === letter);
-    if (flag === undefined) throw usage(`unknown shorthand flag: '${letter}' in ${word}`);
+    const flag = definitions.find(({ short }) => short === letter);
+    if (flag === undefined) throw usageError(`unknown shorthand flag: '${letter}' in ${arg}`);
     rest = rest.slice(1);
-    const as = `-${letter}, --${flag.name}`;
+    const spelling = `-${letter}, --${flag.name}`;
     if (flag.kind === 'bool' && !rest.startsWith('=')) {
-      flags.set(flag.name, 'true', as);
+      flags.set(flag.name, 'true', spelling);
       continue;
     }
-    const given = rest === '' ? left.shift() : rest.replace(/^=/, '');
-    if (given === undefined) throw usage(`flag needs an argument: '${letter}' in ${word}`);
-    flags.set(flag.name, given, as);
+    const flagValue = rest === '' ? remaining.shift() : rest.replace(/^=/, '');
+    if (flagValue === undefined) throw usageError(`flag needs an argument: '${letter}' in ${arg}`);
+    flags.set(flag.name, flagValue, spelling);
     return;
   }
 }
@@ -128,18 +139,20 @@ function readShort(word: string, left: string[], known: readonly Flag[], flags: 
 /** A command-line syntax error, which is printed together with the command's help. */
 export class UsageExit extends Exit {}
 
-function usage(message: string): UsageExit {
+function usageError(message: string): UsageExit {
   return new UsageExit('error', message);
 }
 
-function problemOf(kind: FlagKind, value: string): string | undefined {
+function validateValue(kind: FlagKind, value: string): string | undefined {
   switch (kind) {
     case 'text':
       return undefined;
     case 'bool':
-      return parseGoBoolean(value) === undefined ? notParsed('ParseBool', value) : undefined;
+      return parseGoBoolean(value) === undefined
+        ? invalidSyntaxMessage('ParseBool', value)
+        : undefined;
     case 'int':
-      return /^[+-]?\d+$/.test(value) ? undefined : notParsed('ParseInt', value);
+      return /^[+-]?\d+$/.test(value) ? undefined : invalidSyntaxMessage('ParseInt', value);
     case 'duration':
       if (parseGoDuration(value) !== undefined) return undefined;
       return /^\d+$/.test(value)
@@ -148,21 +161,23 @@ function problemOf(kind: FlagKind, value: string): string | undefined {
   }
 }
 
-function notParsed(parser: string, value: string): string {
+function invalidSyntaxMessage(parser: string, value: string): string {
   return `strconv.${parser}: parsing "${value}": invalid syntax`;
 }
 
 /** Parses a decimal integer. On failure, throws the `Exit` that `toError` builds from the reason. */
-export function decimalOf(word: string, why: (reason: string) => Exit): number {
-  if (/^[+-]?\d+$/.test(word)) return Number(word);
-  throw why(notParsed('ParseInt', word));
+export function decimalOf(arg: string, toError: (reason: string) => Exit): number {
+  if (/^[+-]?\d+$/.test(arg)) return Number(arg);
+  throw toError(invalidSyntaxMessage('ParseInt', arg));
 }
 
 /** Parses a hexadecimal lease ID. */
-export function leaseIdOf(word: string, what = 'lease ID arg'): bigint {
-  const [, sign, digits] = /^([+-]?)([0-9a-f]{1,16})$/i.exec(word) ?? [];
+export function leaseIdOf(arg: string, label = 'lease ID arg'): bigint {
+  const [, sign, digits] = /^([+-]?)([0-9a-f]{1,16})$/i.exec(arg) ?? [];
   if (digits === undefined) {
-    throw badArguments(`bad ${what} (${notParsed('ParseInt', word)}), expecting ID in Hex`);
+    throw badArguments(
+      `bad ${label} (${invalidSyntaxMessage('ParseInt', arg)}), expecting ID in Hex`,
+    );
   }
   const id = BigInt.asIntN(64, BigInt(`0x${digits}`));
   return sign === '-' ? -id : id;
@@ -170,16 +185,16 @@ export function leaseIdOf(word: string, what = 'lease ID arg'): bigint {
 
 /** Returns `args` if there are exactly `count` of them, and throws `message` otherwise. */
 export function exactly(
-  words: readonly string[],
+  args: readonly string[],
   count: number,
-  missing: string,
+  message: string,
 ): readonly string[] {
-  if (words.length !== count) throw badArguments(missing);
-  return words;
+  if (args.length !== count) throw badArguments(message);
+  return args;
 }
 
-export function onlyWord(words: readonly string[], missing: string): string {
-  return exactly(words, 1, missing)[0] ?? '';
+export function onlyWord(args: readonly string[], message: string): string {
+  return exactly(args, 1, message)[0] ?? '';
 }
 
 /**
@@ -187,11 +202,11 @@ export function onlyWord(words: readonly string[], missing: string): string {
  * builds from the reason.
  */
 export function memberIdOf(
-  word: string,
-  why = (reason: string): string => `bad member ID arg (${reason}), expecting ID in Hex`,
+  arg: string,
+  formatError = (reason: string): string => `bad member ID arg (${reason}), expecting ID in Hex`,
 ): bigint {
-  if (/^[0-9a-f]{1,16}$/i.test(word)) return BigInt(`0x${word}`);
-  throw badArguments(why(notParsed('ParseUint', word)));
+  if (/^[0-9a-f]{1,16}$/i.test(arg)) return BigInt(`0x${arg}`);
+  throw badArguments(formatError(invalidSyntaxMessage('ParseUint', arg)));
 }
 
 /**
@@ -200,11 +215,11 @@ export function memberIdOf(
  * decoded text.
  */
 export function splitLine(line: string): readonly string[] {
-  const parts = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? [];
-  return parts.map((part) => {
-    if (part.startsWith("'")) return textOf(part.slice(1, -1));
-    if (!part.startsWith('"')) return textOf(part);
-    const bytes = unquoted(part);
+  const tokens = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? [];
+  return tokens.map((token) => {
+    if (token.startsWith("'")) return textOf(token.slice(1, -1));
+    if (!token.startsWith('"')) return textOf(token);
+    const bytes = unquoted(token);
     if (bytes === undefined) throw new Exit('invalidInput', 'invalid syntax');
     return textOf(bytes);
   });

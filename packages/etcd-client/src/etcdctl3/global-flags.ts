@@ -49,7 +49,7 @@ export const helpFlag: Flag = { ...bool('help', ''), short: 'h' };
 
 const prefix = 'ETCDCTL_';
 /** ETCDCTL_ variables that do not correspond to a flag. */
-const others = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
+const nonFlagVariables = new Set(['ETCDCTL_API', 'ETCDCTL_WATCH_KEY', 'ETCDCTL_WATCH_RANGE_END']);
 
 /**
  * Returns a variable that the user has set although its flag is also given. Variables that Corral
@@ -61,7 +61,7 @@ export function conflictingVariable(
 ): string | undefined {
   return globalFlags
     .filter(({ name }) => flags.isGiven(name))
-    .map(({ name }) => variableOf(name))
+    .map(({ name }) => toVariableName(name))
     .find((variable) => {
       return environment[variable] !== undefined && !isMarked(variable, environment);
     });
@@ -88,10 +88,11 @@ export function readVariables(
   flags: Flags,
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
-  const names = new Map(globalFlags.map(({ name }) => [variableOf(name), name]));
+  const names = new Map(globalFlags.map(({ name }) => [toVariableName(name), name]));
   const unknown: string[] = [];
   for (const [variable, value] of Object.entries(environment)) {
-    if (!variable.startsWith(prefix) || value === undefined || others.has(variable)) continue;
+    if (!variable.startsWith(prefix) || value === undefined || nonFlagVariables.has(variable))
+      continue;
     const name = names.get(variable);
     if (name === undefined) unknown.push(variable);
     else if (!flags.isGiven(name) && value !== '') flags.set(name, value, variable);
@@ -99,6 +100,6 @@ export function readVariables(
   return unknown;
 }
 
-function variableOf(flag: string): string {
+function toVariableName(flag: string): string {
   return prefix + flag.toUpperCase().replaceAll('-', '_');
 }

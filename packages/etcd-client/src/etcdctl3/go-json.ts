@@ -5,7 +5,7 @@ import { protoNameOf } from '@corral/etcd3';
 import type { Field, MessageTable, MessageType, Sparse } from '@corral/etcd3';
 
 export function goJson<T extends object>(type: MessageType<T>, message: Sparse<T>): string {
-  return objectOf(type, message);
+  return encodeObject(type, message);
 }
 
 /** Returns the message's fields as "name":value strings, for an object that has additional fields. */
@@ -13,38 +13,38 @@ export function goJsonFields<T extends object>(
   type: MessageType<T>,
   message: Sparse<T> | undefined,
 ): readonly string[] {
-  return message === undefined ? [] : fieldsOf(type, message);
+  return message === undefined ? [] : encodeFields(type, message);
 }
 
-function objectOf(table: MessageTable, message: object): string {
-  return `{${fieldsOf(table, message).join(',')}}`;
+function encodeObject(table: MessageTable, message: object): string {
+  return `{${encodeFields(table, message).join(',')}}`;
 }
 
-function fieldsOf(table: MessageTable, message: object): readonly string[] {
+function encodeFields(table: MessageTable, message: object): readonly string[] {
   const values = message as Readonly<Record<string, unknown>>;
   return Object.entries(table.fields).flatMap(([name, field]) => {
     const value = values[name] ?? field.zero;
     if (field.repeated) {
       const elements = value as readonly unknown[];
-      const list = elements.map((element) => valueOf(field, element)).join(',');
+      const list = elements.map((element) => encodeValue(field, element)).join(',');
       return elements.length === 0 ? [] : [`"${protoNameOf(name, field)}":[${list}]`];
     }
     if (value === field.zero) return [];
-    if (field.oneof !== true) return [`"${protoNameOf(name, field)}":${valueOf(field, value)}`];
+    if (field.oneof !== true) return [`"${protoNameOf(name, field)}":${encodeValue(field, value)}`];
     // Go wraps the selected field of a oneof in another object.
     const goName = name.slice(0, 1).toUpperCase() + name.slice(1);
-    return [`"Response":{"${goName}":${valueOf(field, value)}}`];
+    return [`"Response":{"${goName}":${encodeValue(field, value)}}`];
   });
 }
 
-function valueOf(field: Field, value: unknown): string {
+function encodeValue(field: Field, value: unknown): string {
   switch (field.kind) {
     case 'bytes':
       return `"${Buffer.from(value as string, 'latin1').toString('base64')}"`;
     case 'text':
       return jsonText(value as string);
     case 'message':
-      return objectOf((field.message as () => MessageTable)(), value as object);
+      return encodeObject((field.message as () => MessageTable)(), value as object);
     default:
       return String(value);
   }
@@ -52,8 +52,8 @@ function valueOf(field: Field, value: unknown): string {
 
 /** Quotes a JSON string as Go does, and returns it as a byte string. */
 export function jsonText(text: string): string {
-  const safe = JSON.stringify(text).replace(/[<>&]/g, (character) => {
+  const escaped = JSON.stringify(text).replace(/[<>&]/g, (character) => {
     return `\\u00${character.charCodeAt(0).toString(16)}`;
   });
-  return Buffer.from(safe).toString('latin1');
+  return Buffer.from(escaped).toString('latin1');
 }

@@ -17,16 +17,16 @@ const escapes: Readonly<Record<string, string>> = {
 export function quoted(bytes: string): string {
   const text = bytes.replace(
     /([\u00c2-\u00df][\u0080-\u00bf]|[\u00e0-\u00ef][\u0080-\u00bf]{2}|[\u00f0-\u00f4][\u0080-\u00bf]{3})|[^]/g,
-    (one, several?: string) => {
-      if (several !== undefined) return quotedRune(several);
-      if (escapes[one] !== undefined) return escapes[one];
-      return one >= ' ' && one <= '~' ? one : hexEscape(one);
+    (match, multibyte?: string) => {
+      if (multibyte !== undefined) return quoteRune(multibyte);
+      if (escapes[match] !== undefined) return escapes[match];
+      return match >= ' ' && match <= '~' ? match : hexEscape(match);
     },
   );
   return `"${text}"`;
 }
 
-function quotedRune(bytes: string): string {
+function quoteRune(bytes: string): string {
   const rune = Buffer.from(bytes, 'latin1').toString();
   if (rune.includes('\ufffd')) return Array.from(bytes, hexEscape).join('');
   if (/^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(rune)) return bytes;
@@ -38,20 +38,23 @@ function hexEscape(byte: string): string {
   return `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }
 
-const escape = /\\(?:x([0-9a-f]{2})|([0-7]{3})|u([0-9a-f]{4})|U([0-9a-f]{8})|([abfnrtv"\\]))/i;
-const escapesInText = new RegExp(escape, 'gi');
-const quotedText = new RegExp(`^"(?:[^"\\\\]|${escape.source})*"$`, 'i');
-const letters = new Map(Object.entries(escapes).map(([byte, written]) => [written[1], byte]));
+const escapePattern =
+  /\\(?:x([0-9a-f]{2})|([0-7]{3})|u([0-9a-f]{4})|U([0-9a-f]{8})|([abfnrtv"\\]))/i;
+const globalEscapePattern = new RegExp(escapePattern, 'gi');
+const quotedStringPattern = new RegExp(`^"(?:[^"\\\\]|${escapePattern.source})*"$`, 'i');
+const bytesByEscapeLetter = new Map(
+  Object.entries(escapes).map(([byte, sequence]) => [sequence[1], byte]),
+);
 
 /** Returns the bytes of a double-quoted Go string, or undefined if `text` is not one. */
 export function unquoted(text: string): string | undefined {
-  if (!quotedText.test(text)) return undefined;
+  if (!quotedStringPattern.test(text)) return undefined;
   return text
     .slice(1, -1)
     .replace(
-      escapesInText,
+      globalEscapePattern,
       (_, hex?: string, octal?: string, short?: string, long?: string, letter?: string) => {
-        if (letter !== undefined) return letters.get(letter) ?? letter;
+        if (letter !== undefined) return bytesByEscapeLetter.get(letter) ?? letter;
         const rune = short ?? long;
         if (rune === undefined) {
           return String.fromCharCode(Number.parseInt(hex ?? octal ?? '', hex ? 16 : 8) % 256);

@@ -11,25 +11,25 @@ import { fieldLine, headerFields, messageForms, pairFields } from './display.js'
 import { decimalOf, leaseIdOf, onlyWord } from './flags.js';
 import type { Flags } from './flags.js';
 
-type Words = { readonly flags: Flags; readonly words: readonly string[] };
+type CommandArgs = { readonly flags: Flags; readonly words: readonly string[] };
 
 const openEnd = '\0';
 
 export async function runPut(context: Context): Promise<void> {
-  const request = putRequest(await withInput(context));
-  const answer = await context.caller.call('put', request, context.limits);
-  context.show(putAnswer(answer, context));
+  const request = putRequest(await withValueFromStdin(context));
+  const response = await context.caller.call('put', request, context.limits);
+  context.show(putAnswer(response, context));
 }
 
 /** Appends standard input as the value if only the key is given. */
-async function withInput({ flags, words, io }: Context): Promise<Words> {
-  if (words.length !== 1 || flags.bool('ignore-value')) return { flags, words };
+async function withValueFromStdin({ flags, words: args, io }: Context): Promise<CommandArgs> {
+  if (args.length !== 1 || flags.bool('ignore-value')) return { flags, words: args };
   const value = await io.readInput();
-  return { flags, words: value === '' ? words : [...words, value] };
+  return { flags, words: value === '' ? args : [...args, value] };
 }
 
-export function putRequest({ flags, words }: Words): RequestOf<'put'> {
-  const [key, value] = words;
+export function putRequest({ flags, words: args }: CommandArgs): RequestOf<'put'> {
+  const [key, value] = args;
   const ignoreValue = flags.bool('ignore-value');
   if (ignoreValue && value !== undefined) {
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
@@ -47,42 +47,42 @@ export function putRequest({ flags, words }: Words): RequestOf<'put'> {
   };
 }
 
-export function putAnswer(answer: ResponseOf<'put'>, { pair }: Display): Answer {
-  const { prevKv, header } = answer;
+export function putAnswer(response: ResponseOf<'put'>, { pair }: Display): Answer {
+  const { prevKv, header } = response;
   return {
     simple: () => `OK\n${prevKv === undefined ? '' : pair(prevKv)}`,
     fields: () => headerFields(header) + (prevKv === undefined ? '' : pairFields(prevKv, 'Prev')),
-    ...messageForms(rpcs.put.response, answer),
+    ...messageForms(rpcs.put.response, response),
   };
 }
 
 export async function runGet(context: Context): Promise<void> {
   const { flags } = context;
-  const answer = await context.caller.call('range', rangeRequest(context), context.limits);
+  const response = await context.caller.call('range', rangeRequest(context), context.limits);
   const valueOnly = flags.bool('print-value-only');
   if (valueOnly && context.form !== 'simple') {
     throw badArguments('print-value-only is only for `--write-out=simple`');
   }
   if (flags.bool('count-only') && context.form === 'fields') {
-    context.print(fieldLine('Count', answer.count));
+    context.print(fieldLine('Count', response.count));
     return;
   }
-  context.show(rangeAnswer(answer, context, valueOnly));
+  context.show(rangeAnswer(response, context, valueOnly));
 }
 
-const orders = ['', 'ASCEND', 'DESCEND'];
-const targets = ['KEY', 'VERSION', 'CREATE', 'MODIFY', 'VALUE'];
+const sortOrders = ['', 'ASCEND', 'DESCEND'];
+const sortTargets = ['KEY', 'VERSION', 'CREATE', 'MODIFY', 'VALUE'];
 
-export function rangeRequest({ flags, words }: Words): RequestOf<'range'> {
-  if (words.length === 0) {
+export function rangeRequest({ flags, words: args }: CommandArgs): RequestOf<'range'> {
+  if (args.length === 0) {
     throw badArguments(
       'get command needs one argument as key and an optional argument as range_end',
     );
   }
   const consistency = flags.text('consistency');
-  const sortOrder = orders.indexOf(flags.text('order').toUpperCase());
-  const sortTarget = targets.indexOf(flags.text('sort-by').toUpperCase() || 'KEY');
-  const range = rangeWords({ flags, words });
+  const sortOrder = sortOrders.indexOf(flags.text('order').toUpperCase());
+  const sortTarget = sortTargets.indexOf(flags.text('sort-by').toUpperCase() || 'KEY');
+  const range = parseRange({ flags, words: args });
   if (!['l', 's'].includes(consistency)) {
     throw new Exit('badFeature', `unknown consistency flag "${consistency}"`);
   }
@@ -105,11 +105,11 @@ export function rangeRequest({ flags, words }: Words): RequestOf<'range'> {
 }
 
 export function rangeAnswer(
-  answer: ResponseOf<'range'>,
+  response: ResponseOf<'range'>,
   { pair }: Display,
   valueOnly = false,
 ): Answer {
-  const { kvs, more, count, header } = answer;
+  const { kvs, more, count, header } = response;
   return {
     simple: () => kvs.map((kv) => pair(kv, valueOnly)).join(''),
     fields: () =>
@@ -117,40 +117,43 @@ export function rangeAnswer(
       kvs.map((kv) => pairFields(kv)).join('') +
       fieldLine('More', more) +
       fieldLine('Count', count),
-    ...messageForms(rpcs.range.response, answer),
+    ...messageForms(rpcs.range.response, response),
   };
 }
 
 export async function runDel(context: Context): Promise<void> {
-  const answer = await context.caller.call('deleteRange', deleteRequest(context), context.limits);
-  context.show(deleteAnswer(answer, context));
+  const response = await context.caller.call('deleteRange', deleteRequest(context), context.limits);
+  context.show(deleteAnswer(response, context));
 }
 
-export function deleteRequest({ flags, words }: Words): RequestOf<'deleteRange'> {
-  if (words.length === 0 || words.length > 2) {
+export function deleteRequest({ flags, words: args }: CommandArgs): RequestOf<'deleteRange'> {
+  if (args.length === 0 || args.length > 2) {
     throw badArguments(
       'del command needs one argument as key and an optional argument as range_end',
     );
   }
-  return { ...rangeWords({ flags, words }), prevKv: flags.bool('prev-kv') };
+  return { ...parseRange({ flags, words: args }), prevKv: flags.bool('prev-kv') };
 }
 
-export function deleteAnswer(answer: ResponseOf<'deleteRange'>, { pair }: Display): Answer {
-  const { deleted, prevKvs, header } = answer;
+export function deleteAnswer(response: ResponseOf<'deleteRange'>, { pair }: Display): Answer {
+  const { deleted, prevKvs, header } = response;
   return {
     simple: () => `${deleted}\n${prevKvs.map((kv) => pair(kv)).join('')}`,
     fields: () =>
       headerFields(header) +
       fieldLine('Deleted', deleted) +
       prevKvs.map((kv) => pairFields(kv, 'Prev')).join(''),
-    ...messageForms(rpcs.deleteRange.response, answer),
+    ...messageForms(rpcs.deleteRange.response, response),
   };
 }
 
 /** Builds the range from a key, a key and a range end, or a key with --prefix or --from-key. */
-function rangeWords({ flags, words }: Words): { readonly key: string; readonly rangeEnd?: string } {
+function parseRange({ flags, words: args }: CommandArgs): {
+  readonly key: string;
+  readonly rangeEnd?: string;
+} {
   const [isPrefix, isFromKey] = [flags.bool('prefix'), flags.bool('from-key')];
-  const [key = '', end] = words.map(bytesOf);
+  const [key = '', end] = args.map(bytesOf);
   if (isPrefix && isFromKey) {
     throw badArguments('`--prefix` and `--from-key` cannot be set at the same time, choose one');
   }
@@ -165,14 +168,14 @@ function rangeWords({ flags, words }: Words): { readonly key: string; readonly r
 }
 
 export async function runCompaction({
-  words,
+  words: args,
   flags,
   caller,
   limits,
   print,
 }: Context): Promise<void> {
-  const word = onlyWord(words, 'compaction command needs 1 argument');
-  const revision = decimalOf(word, (why) => new Exit('error', why));
+  const arg = onlyWord(args, 'compaction command needs 1 argument');
+  const revision = decimalOf(arg, (reason) => new Exit('error', reason));
   await caller.call('compact', { revision, physical: flags.bool('physical') }, limits);
   print(`compacted revision ${revision}\n`);
 }

@@ -10,17 +10,19 @@ import { fieldLine, headerFields, messageForms } from './display.js';
 import { decimalOf, leaseIdOf, onlyWord } from './flags.js';
 import { goJsonFields } from './go-json.js';
 
-export async function runLeaseGrant({ words, caller, limits, show }: Context): Promise<void> {
-  const word = onlyWord(words, 'lease grant command needs TTL argument');
-  const asked = decimalOf(word, (why) => badArguments(`bad TTL (${why})`));
-  const answer = await caller.call('leaseGrant', { ttl: asked }, limits).catch((error: unknown) => {
-    throw new Exit('error', `failed to grant lease (${errorText(error)})`);
-  });
-  const { id, ttl, error, header } = answer;
+export async function runLeaseGrant({ words: args, caller, limits, show }: Context): Promise<void> {
+  const arg = onlyWord(args, 'lease grant command needs TTL argument');
+  const requestedTtl = decimalOf(arg, (reason) => badArguments(`bad TTL (${reason})`));
+  const response = await caller
+    .call('leaseGrant', { ttl: requestedTtl }, limits)
+    .catch((error: unknown) => {
+      throw new Exit('error', `failed to grant lease (${errorText(error)})`);
+    });
+  const { id, ttl, error, header } = response;
   show({
-    simple: () => `lease ${hex(id)} granted with TTL(${ttl}s)\n`,
+    simple: () => `lease ${formatLeaseId(id)} granted with TTL(${ttl}s)\n`,
     fields: () => headerFields(header) + fieldLine('ID', id) + fieldLine('TTL', ttl),
-    ...forms(rpcs.leaseGrant.response, answer, {
+    ...leaseRenderers(rpcs.leaseGrant.response, response, {
       ID: id,
       TTL: ttl,
       Error: JSON.stringify(error),
@@ -28,29 +30,34 @@ export async function runLeaseGrant({ words, caller, limits, show }: Context): P
   });
 }
 
-export async function runLeaseRevoke({ words, caller, limits, show }: Context): Promise<void> {
-  const id = oneId(words, 'lease revoke command needs 1 argument');
-  const answer = await caller.call('leaseRevoke', { id }, limits).catch((error: unknown) => {
+export async function runLeaseRevoke({
+  words: args,
+  caller,
+  limits,
+  show,
+}: Context): Promise<void> {
+  const id = parseLeaseIdArg(args, 'lease revoke command needs 1 argument');
+  const response = await caller.call('leaseRevoke', { id }, limits).catch((error: unknown) => {
     throw new Exit('error', `failed to revoke lease (${errorText(error)})`);
   });
   show({
-    simple: () => `lease ${hex(id)} revoked\n`,
-    fields: () => headerFields(answer.header),
-    ...messageForms(rpcs.leaseRevoke.response, answer),
+    simple: () => `lease ${formatLeaseId(id)} revoked\n`,
+    fields: () => headerFields(response.header),
+    ...messageForms(rpcs.leaseRevoke.response, response),
   });
 }
 
 export async function runLeaseTimeToLive(context: Context): Promise<void> {
-  const { words, flags, show } = context;
-  const id = oneId(words, 'lease timetolive command needs lease ID as argument');
+  const { words: args, flags, show } = context;
+  const id = parseLeaseIdArg(args, 'lease timetolive command needs lease ID as argument');
   const withKeys = flags.bool('keys');
-  const answer = await ask(context, 'leaseTimeToLive', { id, keys: withKeys });
-  const { ttl, grantedTtl, keys, header } = answer;
+  const response = await callLeaseRpc(context, 'leaseTimeToLive', { id, keys: withKeys });
+  const { ttl, grantedTtl, keys, header } = response;
   show({
     simple: () => {
-      if (grantedTtl === 0 && ttl === -1) return `lease ${hex(id)} already expired\n`;
-      const times = `granted with TTL(${grantedTtl}s), remaining(${ttl}s)`;
-      return `lease ${hex(id)} ${times}${withKeys ? `, attached keys([${keys.join(' ')}])` : ''}\n`;
+      if (grantedTtl === 0 && ttl === -1) return `lease ${formatLeaseId(id)} already expired\n`;
+      const ttlText = `granted with TTL(${grantedTtl}s), remaining(${ttl}s)`;
+      return `lease ${formatLeaseId(id)} ${ttlText}${withKeys ? `, attached keys([${keys.join(' ')}])` : ''}\n`;
     },
     fields: () =>
       headerFields(header) +
@@ -58,44 +65,46 @@ export async function runLeaseTimeToLive(context: Context): Promise<void> {
       fieldLine('TTL', ttl) +
       fieldLine('GrantedTTL', grantedTtl) +
       keys.map((key) => fieldLine('Key', key)).join(''),
-    ...forms(rpcs.leaseTimeToLive.response, answer, {
+    ...leaseRenderers(rpcs.leaseTimeToLive.response, response, {
       id,
       ttl,
       'granted-ttl': grantedTtl,
-      keys: listOf(keys.map((key) => `"${Buffer.from(key, 'latin1').toString('base64')}"`)),
+      keys: jsonArrayOrNull(
+        keys.map((key) => `"${Buffer.from(key, 'latin1').toString('base64')}"`),
+      ),
     }),
   });
 }
 
 export async function runLeaseList(context: Context): Promise<void> {
-  const answer = await ask(context, 'leaseLeases', {});
-  const { leases, header } = answer;
+  const response = await callLeaseRpc(context, 'leaseLeases', {});
+  const { leases, header } = response;
   context.show({
     simple: () =>
-      `found ${leases.length} leases\n${leases.map(({ id }) => `${hex(id)}\n`).join('')}`,
+      `found ${leases.length} leases\n${leases.map(({ id }) => `${formatLeaseId(id)}\n`).join('')}`,
     fields: () => headerFields(header) + leases.map(({ id }) => fieldLine('ID', id)).join(''),
-    ...forms(rpcs.leaseLeases.response, answer, {
-      leases: listOf(leases.map(({ id }) => `{"id":${id}}`)),
+    ...leaseRenderers(rpcs.leaseLeases.response, response, {
+      leases: jsonArrayOrNull(leases.map(({ id }) => `{"id":${id}}`)),
     }),
   });
 }
 
 /** Renews the lease until it expires or is revoked, or a single time with --once. */
 export async function runLeaseKeepAlive(context: Context): Promise<void> {
-  const { words, flags, caller, io, form, print, show } = context;
-  const id = oneId(words, 'lease keep-alive command needs lease ID as argument');
+  const { words: args, flags, caller, io, form, print, show } = context;
+  const id = parseLeaseIdArg(args, 'lease keep-alive command needs lease ID as argument');
   while (!io.signal.aborted) {
-    const answer = await ask(context, 'leaseKeepAlive', { id });
-    const { ttl, header } = answer;
+    const response = await callLeaseRpc(context, 'leaseKeepAlive', { id });
+    const { ttl, header } = response;
     if (ttl === 0) {
       if (flags.bool('once')) throw new Exit('badConnection', failures.leaseNotFound.message);
-      if (form === 'simple') print(`lease ${hex(id)} expired or revoked.\n`);
+      if (form === 'simple') print(`lease ${formatLeaseId(id)} expired or revoked.\n`);
       return;
     }
     show({
-      simple: () => `lease ${hex(id)} keepalived with TTL(${ttl})\n`,
+      simple: () => `lease ${formatLeaseId(id)} keepalived with TTL(${ttl})\n`,
       fields: () => headerFields(header) + fieldLine('ID', id) + fieldLine('TTL', ttl),
-      ...forms(rpcs.leaseKeepAlive.response, answer, { ID: id, TTL: ttl }),
+      ...leaseRenderers(rpcs.leaseKeepAlive.response, response, { ID: id, TTL: ttl }),
     });
     if (flags.bool('once')) return;
     await caller.clock.sleep((ttl * 1_000) / 3, { signal: io.signal }).catch(() => undefined);
@@ -103,7 +112,7 @@ export async function runLeaseKeepAlive(context: Context): Promise<void> {
 }
 
 /** Calls a lease RPC and exits with `badConnection` if it fails, as these commands do in the original. */
-async function ask<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAlive'>(
+async function callLeaseRpc<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAlive'>(
   { caller, limits }: Context,
   name: Name,
   request: Parameters<typeof caller.call<Name>>[1],
@@ -113,29 +122,29 @@ async function ask<Name extends 'leaseTimeToLive' | 'leaseLeases' | 'leaseKeepAl
   });
 }
 
-function oneId(words: readonly string[], missing: string): bigint {
-  return leaseIdOf(onlyWord(words, missing));
+function parseLeaseIdArg(args: readonly string[], message: string): bigint {
+  return leaseIdOf(onlyWord(args, message));
 }
 
 /** In the JSON of these responses, the header's fields appear at the top level. */
-function forms<T extends { readonly header: ResponseHeader | undefined }>(
+function leaseRenderers<T extends { readonly header: ResponseHeader | undefined }>(
   type: MessageType<T>,
-  answer: T,
-  facts: Readonly<Record<string, string | number | bigint>>,
+  response: T,
+  fields: Readonly<Record<string, string | number | bigint>>,
 ): Required<Pick<Answer, 'json' | 'protobuf'>> {
   return {
-    ...messageForms(type, answer),
+    ...messageForms(type, response),
     json: () => {
-      const more = Object.entries(facts).map(([name, value]) => `"${name}":${value}`);
-      return `{${[...goJsonFields(responseHeader, answer.header), ...more].join(',')}}\n`;
+      const leaseFields = Object.entries(fields).map(([name, value]) => `"${name}":${value}`);
+      return `{${[...goJsonFields(responseHeader, response.header), ...leaseFields].join(',')}}\n`;
     },
   };
 }
 
-function listOf(elements: readonly string[]): string {
+function jsonArrayOrNull(elements: readonly string[]): string {
   return elements.length === 0 ? 'null' : `[${elements.join(',')}]`;
 }
 
-function hex(id: bigint): string {
+function formatLeaseId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0');
 }

@@ -12,7 +12,7 @@ import { rangeAnswer } from './key-commands.js';
 import { endText, startFailure } from './program-end.js';
 
 /** The exit code if the program was killed by a signal. */
-const exitOfKilled = 255;
+const killedExitCode = 255;
 
 export async function runLock(context: Context): Promise<void> {
   const { words, flags, io } = context;
@@ -20,8 +20,8 @@ export async function runLock(context: Context): Promise<void> {
   if (name === undefined) {
     throw badArguments('lock takes a lock name argument and an optional command to execute');
   }
-  const wanted = { name, ttlSeconds: flags.int('ttl') };
-  await inQueue(context, wanted, async ({ key, createRevision }, lease) => {
+  const request = { name, ttlSeconds: flags.int('ttl') };
+  await withQueueHead(context, request, async ({ key, createRevision }, lease) => {
     if (program.length === 0) return holdUntilSignal(context, key, lease, 'session expired');
     const variables = {
       ETCD_LOCK_KEY: textOf(key),
@@ -30,7 +30,7 @@ export async function runLock(context: Context): Promise<void> {
     const code = await io.runProgram(program, { variables }).catch((error: unknown) => {
       throw new Exit('error', startFailure(program[0] ?? '', error));
     });
-    if (code !== 0) throw new Exit(code > 0 ? code : exitOfKilled, endText(code));
+    if (code !== 0) throw new Exit(code > 0 ? code : killedExitCode, endText(code));
   });
 }
 
@@ -40,31 +40,31 @@ export async function runElect(context: Context): Promise<void> {
   if (name === undefined || words.length > 2) {
     throw badArguments('elect takes one election name argument and an optional proposal argument');
   }
-  const listens = flags.bool('listen');
+  const isListener = flags.bool('listen');
   if (proposal === undefined) {
-    if (!listens) throw badArguments('no proposal argument but -l not set');
+    if (!isListener) throw badArguments('no proposal argument but -l not set');
     return observe(context, name);
   }
-  if (listens) throw badArguments('proposal given but -l is set');
-  await inQueue(context, { name, value: proposal, ttlSeconds: 60 }, ({ key }, lease) => {
+  if (isListener) throw badArguments('proposal given but -l is set');
+  await withQueueHead(context, { name, value: proposal, ttlSeconds: 60 }, ({ key }, lease) => {
     return holdUntilSignal(context, key, lease, 'elect: session expired');
   });
 }
 
 /** Joins the queue, runs `use` on reaching its head, and then leaves the queue. */
-async function inQueue(
+async function withQueueHead(
   { caller, io }: Context,
-  wanted: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
-  use: (place: Awaited<ReturnType<typeof queueUp>>, lease: Lease) => Promise<void>,
+  request: { readonly name: string; readonly value?: string; readonly ttlSeconds: number },
+  use: (queueEntry: Awaited<ReturnType<typeof queueUp>>, lease: Lease) => Promise<void>,
 ): Promise<void> {
-  const lease = await Lease.grant(caller, wanted.ttlSeconds, io.signal);
+  const lease = await Lease.grant(caller, request.ttlSeconds, io.signal);
   try {
-    const waiting = AbortSignal.any([io.signal, lease.lost]);
-    const { name, value = '' } = wanted;
+    const waitSignal = AbortSignal.any([io.signal, lease.lost]);
+    const { name, value = '' } = request;
     const entry = { name: rawTextBytes(name), value: rawTextBytes(value), lease };
-    const place = await queueUp(caller, entry, waiting);
-    waiting.throwIfAborted();
-    await use(place, lease);
+    const queueEntry = await queueUp(caller, entry, waitSignal);
+    waitSignal.throwIfAborted();
+    await use(queueEntry, lease);
   } finally {
     // If the revoke fails, the lease expires on its own.
     await lease.revoke().catch(() => undefined);
@@ -75,15 +75,15 @@ async function holdUntilSignal(
   { caller, io, limits, show, ...context }: Context,
   key: string,
   lease: Lease,
-  lost: string,
+  leaseLostMessage: string,
 ): Promise<void> {
   show(rangeAnswer(await caller.call('range', { key }, limits), { ...context, show }));
-  const end = AbortSignal.any([io.signal, lease.lost]);
+  const stopSignal = AbortSignal.any([io.signal, lease.lost]);
   await new Promise<void>((resolve) => {
-    if (end.aborted) resolve();
-    else end.addEventListener('abort', () => resolve(), { once: true });
+    if (stopSignal.aborted) resolve();
+    else stopSignal.addEventListener('abort', () => resolve(), { once: true });
   });
-  if (!io.signal.aborted) throw new Exit('error', lost);
+  if (!io.signal.aborted) throw new Exit('error', leaseLostMessage);
 }
 
 /** Prints the leader, which is the first key in the queue, whenever the leader or its value changes. */
@@ -91,15 +91,15 @@ async function observe(context: Context, name: string): Promise<void> {
   const { caller, io, limits, show } = context;
   const prefix = `${bytesOf(name)}/`;
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
-  const oldest = { ...range, sortTarget: 2, sortOrder: 1, limit: 1 };
-  let shown = 0;
+  const oldestKeyRequest = { ...range, sortTarget: 2, sortOrder: 1, limit: 1 };
+  let printedRevision = 0;
   try {
     for (;;) {
-      const answer = await caller.call('range', oldest, limits);
-      const revision = answer.kvs[0]?.modRevision ?? 0;
-      if (revision !== 0 && revision !== shown) show(rangeAnswer(answer, context));
-      shown = revision;
-      const startRevision = (answer.header?.revision ?? 0) + 1;
+      const response = await caller.call('range', oldestKeyRequest, limits);
+      const revision = response.kvs[0]?.modRevision ?? 0;
+      if (revision !== 0 && revision !== printedRevision) show(rangeAnswer(response, context));
+      printedRevision = revision;
+      const startRevision = (response.header?.revision ?? 0) + 1;
       await waitForChange(caller, { ...range, startRevision }, io.signal);
     }
   } catch (error) {

@@ -9,9 +9,9 @@ import { memberIdOf, onlyWord } from './flags.js';
 import { quoted } from './go-text.js';
 
 export async function runMemberList({ caller, limits, show }: Context): Promise<void> {
-  const answer = await caller.call('memberList', { linearizable: true }, limits);
-  const heads = ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'];
-  const rows = answer.members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
+  const response = await caller.call('memberList', { linearizable: true }, limits);
+  const headers = ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'];
+  const rows = response.members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
     id.toString(16),
     name === '' ? 'unstarted' : 'started',
     bytesOf(name),
@@ -20,9 +20,9 @@ export async function runMemberList({ caller, limits, show }: Context): Promise<
     String(isLearner),
   ]);
   show({
-    ...tableForms(heads, rows),
-    fields: () => headerFields(answer.header) + answer.members.map(memberFields).join(''),
-    ...messageForms(rpcs.memberList.response, answer),
+    ...tableForms(headers, rows),
+    fields: () => headerFields(response.header) + response.members.map(memberFields).join(''),
+    ...messageForms(rpcs.memberList.response, response),
   });
 }
 
@@ -38,7 +38,7 @@ function memberFields({ id, name, peerUrls, clientUrls, isLearner }: Member): st
 }
 
 export async function runMemberAdd({
-  words,
+  words: args,
   flags,
   caller,
   limits,
@@ -46,24 +46,24 @@ export async function runMemberAdd({
   print,
   show,
 }: Context): Promise<void> {
-  const [name, ...more] = words;
+  const [name, ...extraArgs] = args;
   if (name === undefined) throw badArguments('member name not provided');
-  if (more.length > 0) {
-    const urls = words.filter((word) => /^http/i.test(word));
+  if (extraArgs.length > 0) {
+    const urls = args.filter((arg) => /^http/i.test(arg));
     const hints = urls.map((url) => `, did you mean --peer-urls=${url}`);
     throw badArguments(`too many arguments${hints.join('')}`);
   }
-  const peerUrls = urlsOf(flags.text('peer-urls'));
+  const peerUrls = parsePeerUrls(flags.text('peer-urls'));
   const request = { peerUrls, isLearner: flags.bool('learner') };
-  const answer = await caller.call('memberAdd', request, limits);
-  const added = answer.member?.id ?? 0n;
+  const response = await caller.call('memberAdd', request, limits);
+  const addedId = response.member?.id ?? 0n;
   show({
-    simple: () => done(added, answer.header, 'added to'),
-    ...messageForms(rpcs.memberAdd.response, answer),
+    simple: () => formatResult(addedId, response.header, 'added to'),
+    ...messageForms(rpcs.memberAdd.response, response),
   });
   if (form !== 'simple') return;
-  const cluster = answer.members.flatMap((member) =>
-    member.peerUrls.map((url) => `${member.id === added ? name : member.name}=${url}`),
+  const cluster = response.members.flatMap((member) =>
+    member.peerUrls.map((url) => `${member.id === addedId ? name : member.name}=${url}`),
   );
   const settings = {
     ETCD_NAME: name,
@@ -77,51 +77,61 @@ export async function runMemberAdd({
   print(`\n${lines.join('')}`);
 }
 
-export async function runMemberRemove({ words, caller, limits, show }: Context): Promise<void> {
-  const id = oneId(words);
-  const answer = await caller.call('memberRemove', { id }, limits);
+export async function runMemberRemove({
+  words: args,
+  caller,
+  limits,
+  show,
+}: Context): Promise<void> {
+  const id = parseMemberIdArg(args);
+  const response = await caller.call('memberRemove', { id }, limits);
   show({
-    simple: () => done(id, answer.header, 'removed from'),
-    ...messageForms(rpcs.memberRemove.response, answer),
+    simple: () => formatResult(id, response.header, 'removed from'),
+    ...messageForms(rpcs.memberRemove.response, response),
   });
 }
 
 export async function runMemberUpdate(context: Context): Promise<void> {
-  const { words, flags, caller, limits, show } = context;
-  const id = oneId(words);
-  const peerUrls = urlsOf(flags.text('peer-urls'));
-  const answer = await caller.call('memberUpdate', { id, peerUrls }, limits);
+  const { words: args, flags, caller, limits, show } = context;
+  const id = parseMemberIdArg(args);
+  const peerUrls = parsePeerUrls(flags.text('peer-urls'));
+  const response = await caller.call('memberUpdate', { id, peerUrls }, limits);
   show({
-    simple: () => done(id, answer.header, 'updated in'),
-    ...messageForms(rpcs.memberUpdate.response, answer),
+    simple: () => formatResult(id, response.header, 'updated in'),
+    ...messageForms(rpcs.memberUpdate.response, response),
   });
 }
 
-export async function runMemberPromote({ words, caller, limits, show }: Context): Promise<void> {
-  const id = oneId(words);
-  const answer = await caller.call('memberPromote', { id }, limits);
+export async function runMemberPromote({
+  words: args,
+  caller,
+  limits,
+  show,
+}: Context): Promise<void> {
+  const id = parseMemberIdArg(args);
+  const response = await caller.call('memberPromote', { id }, limits);
   show({
-    simple: () => done(id, answer.header, 'promoted in'),
-    ...messageForms(rpcs.memberPromote.response, answer),
+    simple: () => formatResult(id, response.header, 'promoted in'),
+    ...messageForms(rpcs.memberPromote.response, response),
   });
 }
 
-function done(id: bigint, header: ResponseHeader | undefined, what: string): string {
-  const [member, cluster] = [id, header?.clusterId ?? 0n].map((one) => {
-    return one.toString(16).padStart(16);
+function formatResult(id: bigint, header: ResponseHeader | undefined, action: string): string {
+  const [member, cluster] = [id, header?.clusterId ?? 0n].map((value) => {
+    return value.toString(16).padStart(16);
   });
-  return `Member ${member} ${what} cluster ${cluster}\n`;
+  return `Member ${member} ${action} cluster ${cluster}\n`;
 }
 
-function oneId(words: readonly string[]): bigint {
-  return memberIdOf(onlyWord(words, 'member ID is not provided'));
+function parseMemberIdArg(args: readonly string[]): bigint {
+  return memberIdOf(onlyWord(args, 'member ID is not provided'));
 }
 
 /** Validates the URLs here, because a server would accept and store an invalid one. */
-function urlsOf(text: string): readonly string[] {
+function parsePeerUrls(text: string): readonly string[] {
   if (text === '') throw badArguments('member peer urls not provided');
   const urls = text.split(',');
-  const wrong = urls.find((url) => !/^(https?|unixs?):\/\/./.test(url));
-  if (wrong === undefined) return urls;
-  throw new Exit('error', `URL scheme must be http, https, unix, or unixs: ${wrong}`);
+  const invalidUrl = urls.find((url) => !/^(https?|unixs?):\/\/./.test(url));
+  if (invalidUrl === undefined) return urls;
+  throw new Exit('error', `URL scheme must be http, https, unix, or unixs: ${invalidUrl}`);
 }

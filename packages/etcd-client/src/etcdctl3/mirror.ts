@@ -10,10 +10,10 @@ import { Exit, badArguments } from './exit.js';
 import { onlyWord } from './flags.js';
 import type { Context } from './context.js';
 
-const pageKeys = 1_000;
+const keysPerPage = 1_000;
 /** etcd's default limit for a transaction. A single range delete can produce more changes than this. */
-const txnOperations = 128;
-const reportMs = 30_000;
+const txnOperationsMax = 128;
+const reportIntervalMs = 30_000;
 
 export async function runMakeMirror(context: Context): Promise<void> {
   const { words, flags, io, caller, print } = context;
@@ -23,9 +23,9 @@ export async function runMakeMirror(context: Context): Promise<void> {
       '`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one',
     );
   }
-  const tls = ['cert', 'key', 'cacert'].some((name) => flags.text(`dest-${name}`) !== '');
-  const scheme = tls || !flags.bool('dest-insecure-transport') ? 'https' : 'http';
-  const target = new Etcd3Caller({
+  const usesTls = ['cert', 'key', 'cacert'].some((name) => flags.text(`dest-${name}`) !== '');
+  const scheme = usesTls || !flags.bool('dest-insecure-transport') ? 'https' : 'http';
+  const destinationCaller = new Etcd3Caller({
     endpoints: [destination.includes('://') ? destination : `${scheme}://${destination}`],
     ...tlsOf(
       io,
@@ -34,26 +34,31 @@ export async function runMakeMirror(context: Context): Promise<void> {
     ),
   });
   let total = 0;
-  const reports = caller.clock.every(reportMs, () => print(`${total}\n`), { background: true });
+  const reportTimer = caller.clock.every(reportIntervalMs, () => print(`${total}\n`), {
+    background: true,
+  });
   try {
-    await mirror(context, target, (count) => (total += count));
+    await mirror(context, destinationCaller, (count) => (total += count));
   } finally {
-    reports.cancel();
-    target.close();
+    reportTimer.cancel();
+    destinationCaller.close();
   }
   if (!io.signal.aborted) throw new Exit('error', 'the watch was closed');
 }
 
 async function mirror(
   { flags, caller, io }: Context,
-  target: Etcd3Caller,
+  destinationCaller: Etcd3Caller,
   onCopied: (count: number) => void,
 ): Promise<void> {
   const prefix = flags.text('prefix');
-  const before = bytesOf(prefix);
-  const range = rangeOf({ prefix: Buffer.from(before, 'latin1') });
-  const instead = flags.bool('no-dest-prefix') ? '' : bytesOf(flags.text('dest-prefix') || prefix);
-  const renamed = (key: string): string => instead + key.slice(before.length);
+  const sourcePrefix = bytesOf(prefix);
+  const range = rangeOf({ prefix: Buffer.from(sourcePrefix, 'latin1') });
+  const destinationPrefix = flags.bool('no-dest-prefix')
+    ? ''
+    : bytesOf(flags.text('dest-prefix') || prefix);
+  const toDestinationKey = (key: string): string =>
+    destinationPrefix + key.slice(sourcePrefix.length);
   const { signal } = io;
 
   let revision = flags.int('rev') - 1;
@@ -63,12 +68,16 @@ async function mirror(
     for (let more = true; more;) {
       const page = await caller.call(
         'range',
-        { ...range, key, revision, limit: pageKeys },
+        { ...range, key, revision, limit: keysPerPage },
         { signal },
       );
       revision ||= page.header?.revision ?? 0;
       for (const kv of page.kvs) {
-        await target.call('put', { key: renamed(kv.key), value: kv.value }, { signal });
+        await destinationCaller.call(
+          'put',
+          { key: toDestinationKey(kv.key), value: kv.value },
+          { signal },
+        );
         onCopied(1);
         key = `${kv.key}\0`;
       }
@@ -81,15 +90,15 @@ async function mirror(
     const changes = new Map<number, NonNullable<RequestOf<'txn'>['success']>[number][]>();
     for (const { type, kv } of events) {
       if (kv === undefined) continue;
-      const key = renamed(kv.key);
+      const key = toDestinationKey(kv.key);
       const change =
         type === 1 ? { requestDeleteRange: { key } } : { requestPut: { key, value: kv.value } };
       changes.set(kv.modRevision, [...(changes.get(kv.modRevision) ?? []), change]);
     }
-    for (const all of changes.values()) {
-      for (let at = 0; at < all.length; at += txnOperations) {
-        const success = all.slice(at, at + txnOperations);
-        await target.call('txn', { success }, { signal });
+    for (const operations of changes.values()) {
+      for (let offset = 0; offset < operations.length; offset += txnOperationsMax) {
+        const success = operations.slice(offset, offset + txnOperationsMax);
+        await destinationCaller.call('txn', { success }, { signal });
         onCopied(success.length);
       }
     }

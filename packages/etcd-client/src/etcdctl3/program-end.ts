@@ -2,7 +2,7 @@
 import { errorMessage, systemErrorCode } from '@corral/kit';
 
 /** Go's signal descriptions, indexed by signal number. */
-const signals = [
+const signalDescriptions = [
   '',
   'hangup',
   'interrupt',
@@ -23,7 +23,9 @@ const signals = [
 
 /** `code` is a nonzero result of `Io.runProgram`. */
 export function endText(code: number): string {
-  return code > 0 ? `exit status ${code}` : `signal: ${signals[-code] ?? `signal ${-code}`}`;
+  return code > 0
+    ? `exit status ${code}`
+    : `signal: ${signalDescriptions[-code] ?? `signal ${-code}`}`;
 }
 
 /** Formats the reason why a program could not be started. */

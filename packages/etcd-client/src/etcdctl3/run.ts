@@ -32,7 +32,7 @@ import { runTxn } from './txn.js';
 import * as users from './user-commands.js';
 import { runWatch } from './watch.js';
 
-const runs: Readonly<Record<CommandName, (context: Context) => Promise<void>>> = {
+const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void>>> = {
   'alarm disarm': endpoints.runAlarmDisarm,
   'alarm list': endpoints.runAlarmList,
   'auth disable': users.runAuthDisable,
@@ -91,39 +91,39 @@ const runs: Readonly<Record<CommandName, (context: Context) => Promise<void>>> =
 /** The exit code of a command that a signal interrupted. */
 export const interruptedCode = 130;
 /** Commands for which a signal is the normal way to finish. */
-const endsBySignal = new Set<string>(['lock', 'elect']);
+const signalTerminatedCommands = new Set<string>(['lock', 'elect']);
 
 /** Runs one command line and returns the exit code. Never rejects. */
-export async function runEtcdctl3(given: readonly string[], io: Io): Promise<number> {
-  const { name, rest } = findCommand(given, commandSetOf(io));
+export async function runEtcdctl3(argv: readonly string[], io: Io): Promise<number> {
+  const { name, rest } = findCommand(argv, selectCommandSet(io));
   try {
     await run(name, rest, io);
-    return io.signal.aborted && !endsBySignal.has(name) ? interruptedCode : 0;
+    return io.signal.aborted && !signalTerminatedCommands.has(name) ? interruptedCode : 0;
   } catch (error) {
-    if (io.signal.aborted && !endsBySignal.has(name)) return interruptedCode;
+    if (io.signal.aborted && !signalTerminatedCommands.has(name)) return interruptedCode;
     if (io.signal.aborted && !(error instanceof Exit)) {
       io.stderr('Error: context canceled\n');
       return exitCodes.error;
     }
     if (error instanceof UsageExit) io.stdout(`${name === '' ? globalHelp() : helpText(name)}\n`);
-    return report(error, io);
+    return reportError(error, io);
   }
 }
 
-function commandSetOf({ isFree }: Io): CommandSet {
+function selectCommandSet({ isFree }: Io): CommandSet {
   return isFree === true ? freeEtcdctl : etcdctl;
 }
 
 async function run(name: string, rest: readonly string[], io: Io): Promise<void> {
   const parsed = parseWords(rest, [
     ...commandFlags(name),
-    ...commandSetOf(io).globalFlags,
+    ...selectCommandSet(io).globalFlags,
     helpFlag,
   ]);
   const { flags, words } = parsed;
   if (commandOf(name) === undefined) {
-    const [word = ''] = words;
-    if (name === '' && word !== '' && word !== 'help') throw unknownCommand(word);
+    const [arg = ''] = words;
+    if (name === '' && arg !== '' && arg !== 'help') throw unknownCommandError(arg);
     const topic = findCommand(words.slice(1)).name;
     io.stdout(name === '' && topic === '' ? globalHelp() : helpText(name === '' ? topic : name));
     return;
@@ -134,9 +134,9 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
   const conflict = isOffline(name) ? undefined : conflictingVariable(flags, io.environment);
   if (conflict !== undefined) {
-    const how = 'either unset environment variable or disable flag';
-    const why = `is shadowed by corresponding command-line flag (${how})`;
-    io.stderr(`conflicting environment variable "${conflict}" ${why}\n`);
+    const advice = 'either unset environment variable or disable flag';
+    const problem = `is shadowed by corresponding command-line flag (${advice})`;
+    io.stderr(`conflicting environment variable "${conflict}" ${problem}\n`);
     throw new Exit('error');
   }
   const environment = io.isFree === true ? readUsername(flags, io.environment) : io.environment;
@@ -145,40 +145,40 @@ async function run(name: string, rest: readonly string[], io: Io): Promise<void>
   }
   const display = displayOf(flags.text('write-out'), flags.bool('hex'), io.stdout);
   const connection = await connectionOf(flags, io);
-  const known = await endpointsOf(flags, io);
+  const resolvedEndpoints = await endpointsOf(flags, io);
   const callers: Etcd3Caller[] = [];
-  const callerFor = (urls: readonly string[]): Etcd3Caller => {
+  const createCaller = (urls: readonly string[]): Etcd3Caller => {
     const caller = new Etcd3Caller({ ...connection, endpoints: urls });
     callers.push(caller);
     return caller;
   };
-  const urls = known.map(({ url }) => url);
-  const isForBoth = io.isFree === true && /^(user|role|auth) /.test(name);
-  using both = isForBoth
+  const urls = resolvedEndpoints.map(({ url }) => url);
+  const usesBothApis = io.isFree === true && /^(user|role|auth) /.test(name);
+  using both = usesBothApis
     ? new BothAccounts('v3', { ...connection, endpoints: urls }, io)
     : undefined;
   const context: Context = {
     ...display,
     ...parsed,
     io,
-    endpoints: known,
+    endpoints: resolvedEndpoints,
     choosesMember:
       isMarked('ETCDCTL_ENDPOINTS', environment) &&
       flags.text('endpoints') === environment['ETCDCTL_ENDPOINTS'],
     both,
-    caller: callerFor(urls),
-    callerAt: ({ url }) => callerFor([url]),
+    caller: createCaller(urls),
+    callerAt: ({ url }) => createCaller([url]),
     limits: { signal: io.signal },
   };
   try {
-    await runs[name as CommandName](context);
+    await handlers[name as CommandName](context);
   } finally {
     for (const caller of callers) caller.close();
   }
 }
 
 /** v2 commands and their v3 equivalents. */
-const wordsOfVersion2: ReadonlyMap<string, string> = new Map([
+const v3Equivalents: ReadonlyMap<string, string> = new Map([
   ['set', 'put'],
   ['mk', 'put'],
   ['rm', 'del'],
@@ -187,14 +187,14 @@ const wordsOfVersion2: ReadonlyMap<string, string> = new Map([
   ['backup', 'snapshot save'],
 ]);
 
-function unknownCommand(word: string): Exit {
-  const here = wordsOfVersion2.get(word) ?? nearestName(word, Object.keys(commands));
-  const hint = here === undefined ? '' : `\n\nDid you mean this?\n\t${here}\n`;
-  const said = `unknown command "${word}" for "etcdctl"`;
-  return new Exit('error', `${said}${hint}\nRun 'etcdctl --help' for usage.`);
+function unknownCommandError(arg: string): Exit {
+  const suggestion = v3Equivalents.get(arg) ?? nearestName(arg, Object.keys(commands));
+  const hint = suggestion === undefined ? '' : `\n\nDid you mean this?\n\t${suggestion}\n`;
+  const message = `unknown command "${arg}" for "etcdctl"`;
+  return new Exit('error', `${message}${hint}\nRun 'etcdctl --help' for usage.`);
 }
 
-function report(error: unknown, io: Io): number {
+function reportError(error: unknown, io: Io): number {
   if (error instanceof Exit) {
     if (error.message !== '') io.stderr(`Error: ${error.message}\n`);
     return error.exitCode;
@@ -202,6 +202,6 @@ function report(error: unknown, io: Io): number {
   io.stderr(`Error: ${errorText(error)}\n`);
   for (const reason of reasonsOf(error)) io.stderr(`${reason}\n`);
   // The original authenticates while it connects, so a failed login counts as a connection error.
-  const isLogin = isEtcd3Failure(error, failures.authenticationFailed);
-  return isLogin ? exitCodes.badConnection : exitCodes.error;
+  const isAuthFailure = isEtcd3Failure(error, failures.authenticationFailed);
+  return isAuthFailure ? exitCodes.badConnection : exitCodes.error;
 }

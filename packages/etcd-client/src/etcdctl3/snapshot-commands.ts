@@ -26,21 +26,21 @@ export async function runSnapshotSave(context: Context): Promise<void> {
   const [endpoint] = endpoints;
   if (endpoint === undefined || (endpoints.length > 1 && !choosesMember)) {
     const names = endpoints.map(({ name }) => name).join(' ');
-    const why = 'snapshot must be requested to one selected node, not multiple';
-    throw new Exit('interrupted', `${why} [${names}]`);
+    const reason = 'snapshot must be requested to one selected node, not multiple';
+    throw new Exit('interrupted', `${reason} [${names}]`);
   }
-  const limit = flags.isGiven('command-timeout')
+  const signal = flags.isGiven('command-timeout')
     ? AbortSignal.any([io.signal, AbortSignal.timeout(flags.duration('command-timeout'))])
     : io.signal;
-  const part = `${path}.part`;
+  const partPath = `${path}.part`;
   try {
-    const url = endpoints.length > 1 ? await currentMember(context) : endpoint.url;
-    await receive(context, url, part, limit);
+    const url = endpoints.length > 1 ? await findUpToDateMember(context) : endpoint.url;
+    await downloadSnapshot(context, url, partPath, signal);
     // Opening the file verifies that it is neither truncated nor corrupt.
-    new DatabaseReader(part)[Symbol.dispose]();
-    await rename(part, path);
+    new DatabaseReader(partPath)[Symbol.dispose]();
+    await rename(partPath, path);
   } catch (error) {
-    await rm(part, { force: true });
+    await rm(partPath, { force: true });
     throw new Exit('interrupted', errorText(error));
   }
   print(`Snapshot saved at ${path}\n`);
@@ -50,7 +50,7 @@ export async function runSnapshotSave(context: Context): Promise<void> {
  * Returns the endpoint of a member that has every committed write or, without a quorum, of the
  * member with the highest applied index.
  */
-async function currentMember({
+async function findUpToDateMember({
   caller,
   callerAt,
   endpoints,
@@ -61,11 +61,11 @@ async function currentMember({
     return (await caller.call('range', { key: 'health', countOnly: true }, limits)).endpoint;
   } catch (error) {
     if (accessFailures.some((failure) => isEtcd3Failure(error, failure))) throw error;
-    const asked = await Promise.allSettled(
-      endpoints.map((one) => callerAt(one).call('status', {}, limits)),
+    const results = await Promise.allSettled(
+      endpoints.map((endpoint) => callerAt(endpoint).call('status', {}, limits)),
     );
-    const [newest] = asked
-      .flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+    const [newest] = results
+      .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
       .sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
     if (newest === undefined) throw error;
     io.stderr(
@@ -75,16 +75,16 @@ async function currentMember({
   }
 }
 
-async function receive(
+async function downloadSnapshot(
   { caller }: Context,
   url: string,
   path: string,
   signal: AbortSignal,
 ): Promise<void> {
   const file = await open(path, 'w', 0o600).catch((error: unknown) => {
-    const why =
+    const reason =
       systemErrorCode(error) === 'ENOENT' ? 'no such file or directory' : errorMessage(error);
-    throw new Error(`could not open ${path} (open ${path}: ${why})`);
+    throw new Error(`could not open ${path} (open ${path}: ${reason})`);
   });
   try {
     for await (const { blob } of listen(caller, url, 'snapshot', {}, signal)) {
@@ -104,8 +104,8 @@ export async function runSnapshotRestore({
   readonly io: Pick<Context['io'], 'runProgram'>;
 }): Promise<void> {
   const path = onlyWord(words, 'snapshot restore requires exactly one argument');
-  const given = commandFlags('snapshot restore').filter(({ name }) => flags.isGiven(name));
-  const options = given.map(({ name }) => `--${name}=${flags.text(name)}`);
+  const setFlags = commandFlags('snapshot restore').filter(({ name }) => flags.isGiven(name));
+  const options = setFlags.map(({ name }) => `--${name}=${flags.text(name)}`);
   const code = await io
     .runProgram([storeProgram, 'restore', ...options, '--', path], {})
     .catch((error: unknown) => {
@@ -141,7 +141,7 @@ export function readDatabase<T>(path: string, read: (database: DatabaseReader) =
     return read(database);
   } catch (error) {
     const isMissing = systemErrorCode(error) === 'ENOENT';
-    const why = isMissing ? `stat ${path}: no such file or directory` : errorMessage(error);
-    throw new Exit('error', why);
+    const reason = isMissing ? `stat ${path}: no such file or directory` : errorMessage(error);
+    throw new Exit('error', reason);
   }
 }

@@ -29,14 +29,17 @@ type Operation = NonNullable<RequestOf<'txn'>['success']>[number];
 const linesMax = 100_000;
 
 export async function runTxn(context: Context): Promise<void> {
-  const { flags, words, io, print, caller, limits } = context;
-  if (words.length > 0) throw badArguments('txn command does not accept argument');
+  const { flags, words: args, io, print, caller, limits } = context;
+  if (args.length > 0) throw badArguments('txn command does not accept argument');
   const lines = io.readLines()[Symbol.asyncIterator]();
   let lineCount = 0;
   let size = 0;
-  const read = async <T>(title: string, parse: (line: string) => T): Promise<readonly T[]> => {
+  const readSection = async <T>(
+    title: string,
+    parse: (line: string) => T,
+  ): Promise<readonly T[]> => {
     if (flags.bool('interactive')) print(`${title}:\n`);
-    const all: T[] = [];
+    const items: T[] = [];
     for (;;) {
       const next = await lines.next();
       if (next.done === true) throw new Exit('invalidInput', 'EOF');
@@ -44,63 +47,66 @@ export async function runTxn(context: Context): Promise<void> {
       size += next.value.length;
       if (lineCount > linesMax || size > inputBytesMax) {
         const limit = `${linesMax} lines or ${describeLimit(inputBytesMax)}`;
-        throw invalid(`the transaction on standard input exceeds the limit of ${limit}`);
+        throw invalidInput(`the transaction on standard input exceeds the limit of ${limit}`);
       }
       const line = next.value.trim();
-      if (line === '') return all;
-      all.push(parse(line));
+      if (line === '') return items;
+      items.push(parse(line));
     }
   };
-  const compare = await read('compares', compareOf);
-  const success = await read('success requests (get, put, del)', operationOf);
-  const failure = await read('failure requests (get, put, del)', operationOf);
+  const compare = await readSection('compares', parseCompare);
+  const success = await readSection('success requests (get, put, del)', parseOperation);
+  const failure = await readSection('failure requests (get, put, del)', parseOperation);
   await lines.return?.();
-  const answer = await caller.call('txn', { compare, success, failure }, limits);
-  context.show(txnAnswer(answer, context));
+  const response = await caller.call('txn', { compare, success, failure }, limits);
+  context.show(txnRenderers(response, context));
 }
 
-const signs = ['=', '>', '<', '!='];
+const operators = ['=', '>', '<', '!='];
 
 /** Parses a comparison such as `mod("key") > "3"`. */
-export function compareOf(line: string): Compare {
+export function parseCompare(line: string): Compare {
   const [, target = '', rest] = /^([^(]*)\(([^]*)$/.exec(line) ?? [];
-  if (rest === undefined) throw invalid(`malformed comparison: ${line}`);
-  const text = '"(?:[^"\\\\]|\\\\.)*"';
-  const whole = new RegExp(`^\\s*(${text})(?:\\)\\s*(?:(\\S+)\\s*(?:(${text}))?)?)?`).exec(rest);
-  const [key, value] = [whole?.[1], whole?.[3]].map((part) => unquoted(part ?? ''));
-  const sign = whole?.[2] ?? '';
+  if (rest === undefined) throw invalidInput(`malformed comparison: ${line}`);
+  const quotedPattern = '"(?:[^"\\\\]|\\\\.)*"';
+  const match = new RegExp(
+    `^\\s*(${quotedPattern})(?:\\)\\s*(?:(\\S+)\\s*(?:(${quotedPattern}))?)?)?`,
+  ).exec(rest);
+  const [key, value] = [match?.[1], match?.[3]].map((part) => unquoted(part ?? ''));
+  const operator = match?.[2] ?? '';
   if (key === undefined || value === undefined) {
-    const got = `${target}(${quoted(key ?? '')}) ${sign} ${quoted(value ?? '')}`;
-    throw invalid(`malformed comparison: ${line}; got ${got}`);
+    const parsedText = `${target}(${quoted(key ?? '')}) ${operator} ${quoted(value ?? '')}`;
+    throw invalidInput(`malformed comparison: ${line}; got ${parsedText}`);
   }
-  const result = signs.indexOf(sign);
-  if (result < 0) throw invalid(`malformed comparison: ${line} (unknown operator ${sign})`);
-  const wrong = (): Exit => invalid(`invalid txn compare request: ${line}`);
+  const result = operators.indexOf(operator);
+  if (result < 0)
+    throw invalidInput(`malformed comparison: ${line} (unknown operator ${operator})`);
+  const invalidCompare = (): Exit => invalidInput(`invalid txn compare request: ${line}`);
   switch (target) {
     case 'ver':
     case 'version':
-      return { key, result, target: 0, version: decimalOf(value, wrong) };
+      return { key, result, target: 0, version: decimalOf(value, invalidCompare) };
     case 'c':
     case 'create':
-      return { key, result, target: 1, createRevision: decimalOf(value, wrong) };
+      return { key, result, target: 1, createRevision: decimalOf(value, invalidCompare) };
     case 'm':
     case 'mod':
-      return { key, result, target: 2, modRevision: decimalOf(value, wrong) };
+      return { key, result, target: 2, modRevision: decimalOf(value, invalidCompare) };
     case 'val':
     case 'value':
       return { key, result, target: 3, value };
     case 'lease':
       return { key, result, target: 4, lease: leaseIdOf(value) };
     default:
-      throw invalid(`malformed comparison: ${line} (unknown target ${target})`);
+      throw invalidInput(`malformed comparison: ${line} (unknown target ${target})`);
   }
 }
 
 /** Parses a request such as `put key value --prev-kv`. */
-function operationOf(line: string): Operation {
-  const words = splitLine(line);
-  const [name = '', ...rest] = words;
-  if (rest.length === 0) throw invalid(`invalid txn compare request: ${line}`);
+function parseOperation(line: string): Operation {
+  const args = splitLine(line);
+  const [name = '', ...rest] = args;
+  if (rest.length === 0) throw invalidInput(`invalid txn compare request: ${line}`);
   const parsed = ((): ReturnType<typeof parseWords> | undefined => {
     try {
       return ['get', 'put', 'del'].includes(name)
@@ -110,30 +116,33 @@ function operationOf(line: string): Operation {
       return undefined;
     }
   })();
-  if (parsed === undefined) throw invalid(`invalid txn request: ${line}`);
+  if (parsed === undefined) throw invalidInput(`invalid txn request: ${line}`);
   if (name === 'put') return { requestPut: putRequest(parsed) };
   if (name === 'del') return { requestDeleteRange: deleteRequest(parsed) };
   return { requestRange: rangeRequest(parsed) };
 }
 
-function invalid(message: string): Exit {
+function invalidInput(message: string): Exit {
   // The message quotes the input line, which is a byte string.
   return new Exit('invalidInput', textOf(message));
 }
 
-function txnAnswer(answer: ResponseOf<'txn'>, display: Display): Answer {
-  const { succeeded, responses, header } = answer;
-  const parts = responses.map((response) => partOf(response, display));
-  const joined = (form: 'simple' | 'fields', before: string): string =>
-    parts.map((part) => before + (part[form]?.() ?? '')).join('');
+function txnRenderers(response: ResponseOf<'txn'>, display: Display): Answer {
+  const { succeeded, responses, header } = response;
+  const operationRenderers = responses.map((operation) =>
+    renderersForOperation(operation, display),
+  );
+  const renderOperations = (format: 'simple' | 'fields', separator: string): string =>
+    operationRenderers.map((renderers) => separator + (renderers[format]?.() ?? '')).join('');
   return {
-    simple: () => `${succeeded ? 'SUCCESS' : 'FAILURE'}\n${joined('simple', '\n')}`,
-    fields: () => headerFields(header) + fieldLine('Succeeded', succeeded) + joined('fields', ''),
-    ...messageForms(rpcs.txn.response, answer),
+    simple: () => `${succeeded ? 'SUCCESS' : 'FAILURE'}\n${renderOperations('simple', '\n')}`,
+    fields: () =>
+      headerFields(header) + fieldLine('Succeeded', succeeded) + renderOperations('fields', ''),
+    ...messageForms(rpcs.txn.response, response),
   };
 }
 
-function partOf(response: MessageOf<typeof responseOp>, display: Display): Answer {
+function renderersForOperation(response: MessageOf<typeof responseOp>, display: Display): Answer {
   const { responsePut, responseRange, responseDeleteRange } = response;
   if (responsePut !== undefined) return putAnswer(responsePut, display);
   if (responseRange !== undefined) return rangeAnswer(responseRange, display);

@@ -29,47 +29,47 @@ function apply<T>(
 }
 
 /** Applies a change whose response carries no data, and prints `successMessage`. */
-async function change<Name extends RpcName>(
+async function applyAndReport<Name extends RpcName>(
   context: Context,
-  meaning: Change,
+  change: Change,
   name: Name,
   request: RequestOf<Name>,
-  said: string,
+  successMessage: string,
 ): Promise<void> {
   const { caller, limits, show } = context;
-  const answer = await apply(context, meaning, () => caller.call(name, request, limits));
+  const response = await apply(context, change, () => caller.call(name, request, limits));
   show({
-    simple: () => `${bytesOf(said)}\n`,
-    fields: () => headerFields(answer?.header),
-    ...messageForms(rpcs[name].response as never, (answer ?? {}) as never),
+    simple: () => `${bytesOf(successMessage)}\n`,
+    fields: () => headerFields(response?.header),
+    ...messageForms(rpcs[name].response as never, (response ?? {}) as never),
   });
 }
 
 /** Only the simple format merges both APIs. The other formats print a v3 response, so they show v3 alone. */
-function readsBoth({ both, form }: Context): BothAccounts | undefined {
+function bothAccountsForReading({ both, form }: Context): BothAccounts | undefined {
   return form === 'simple' ? both : undefined;
 }
 
-function lines(names: readonly string[], indent = ''): string {
+function formatLines(names: readonly string[], indent = ''): string {
   return bytesOf(names.map((name) => `${indent}${name}\n`).join(''));
 }
 
 export async function runUserAdd(context: Context): Promise<void> {
   const { words, flags } = context;
-  const missing = 'user add command requires user name as its argument';
-  const given = onlyWord(words, missing);
+  const usageMessage = 'user add command requires user name as its argument';
+  const userSpec = onlyWord(words, usageMessage);
   const noPassword = flags.bool('no-password');
-  const colon = given.indexOf(':');
-  const isSplit = !noPassword && flags.text('new-user-password') === '' && colon >= 0;
-  const name = isSplit ? given.slice(0, colon) : given;
-  if (isSplit && name === '') throw badArguments('empty user name is not allowed');
+  const colon = userSpec.indexOf(':');
+  const hasInlinePassword = !noPassword && flags.text('new-user-password') === '' && colon >= 0;
+  const name = hasInlinePassword ? userSpec.slice(0, colon) : userSpec;
+  if (hasInlinePassword && name === '') throw badArguments('empty user name is not allowed');
   const password = noPassword
     ? ''
-    : isSplit
-      ? given.slice(colon + 1)
-      : flags.text('new-user-password') || (await newPassword(context, name));
+    : hasInlinePassword
+      ? userSpec.slice(colon + 1)
+      : flags.text('new-user-password') || (await readNewPassword(context, name));
   const request = { name, password, options: { noPassword } };
-  await change(
+  await applyAndReport(
     context,
     { kind: 'add user', user: name, password },
     'userAdd',
@@ -79,19 +79,19 @@ export async function runUserAdd(context: Context): Promise<void> {
 }
 
 /** Prompts for the password twice. With --interactive=false, reads the first word of a line instead. */
-async function newPassword({ flags, io }: Context, name: string): Promise<string> {
+async function readNewPassword({ flags, io }: Context, name: string): Promise<string> {
   if (!flags.bool('interactive')) return (await io.readLine()).trim().split(/\s/)[0] ?? '';
   const password = await io.readPassword(`Password of ${name}: `);
   if (password === '') throw badArguments('empty password');
-  const again = await io.readPassword(`Type password of ${name} again for confirmation: `);
-  if (password !== again) throw badArguments('given passwords are different');
+  const confirmation = await io.readPassword(`Type password of ${name} again for confirmation: `);
+  if (password !== confirmation) throw badArguments('given passwords are different');
   return password;
 }
 
 export async function runUserDelete(context: Context): Promise<void> {
-  const missing = 'user delete command requires user name as its argument';
-  const name = onlyWord(context.words, missing);
-  await change(
+  const usageMessage = 'user delete command requires user name as its argument';
+  const name = onlyWord(context.words, usageMessage);
+  await applyAndReport(
     context,
     { kind: 'remove user', user: name },
     'userDelete',
@@ -103,19 +103,19 @@ export async function runUserDelete(context: Context): Promise<void> {
 export async function runUserGet(context: Context): Promise<void> {
   const { words, flags, caller, limits, print, show } = context;
   const name = onlyWord(words, 'user get command requires user name as its argument');
-  const userText = (roles: readonly string[]): string =>
+  const formatUser = (roles: readonly string[]): string =>
     bytesOf(`User: ${name}\nRoles:${roles.map((role) => ` ${role}`).join('')}\n`);
-  const both = flags.bool('detail') ? undefined : readsBoth(context);
+  const both = flags.bool('detail') ? undefined : bothAccountsForReading(context);
   if (both !== undefined) {
-    print(userText(await both.rolesOf(name)));
+    print(formatUser(await both.rolesOf(name)));
     return;
   }
-  const answer = await caller.call('userGet', { name }, limits);
-  const { roles } = answer;
+  const response = await caller.call('userGet', { name }, limits);
+  const { roles } = response;
   if (!flags.bool('detail')) {
     show({
-      simple: () => userText(roles),
-      ...messageForms(rpcs.userGet.response, answer),
+      simple: () => formatUser(roles),
+      ...messageForms(rpcs.userGet.response, response),
     });
     return;
   }
@@ -129,43 +129,49 @@ export async function runUserGet(context: Context): Promise<void> {
 export async function runUserList(context: Context): Promise<void> {
   const { words, caller, limits, print, show } = context;
   exactly(words, 0, 'user list command requires no arguments');
-  const both = readsBoth(context);
+  const both = bothAccountsForReading(context);
   if (both !== undefined) {
-    print(lines(await both.users()));
+    print(formatLines(await both.users()));
     return;
   }
-  const answer = await caller.call('userList', {}, limits);
+  const response = await caller.call('userList', {}, limits);
   show({
-    simple: () => lines(answer.users),
-    ...messageForms(rpcs.userList.response, answer),
+    simple: () => formatLines(response.users),
+    ...messageForms(rpcs.userList.response, response),
   });
 }
 
 export async function runUserPasswd(context: Context): Promise<void> {
-  const missing = 'user passwd command requires user name as its argument';
-  const name = onlyWord(context.words, missing);
-  const password = await newPassword(context, name);
-  const meaning = { kind: 'set password', user: name, password } as const;
-  await change(context, meaning, 'userChangePassword', { name, password }, 'Password updated');
+  const usageMessage = 'user passwd command requires user name as its argument';
+  const name = onlyWord(context.words, usageMessage);
+  const password = await readNewPassword(context, name);
+  const change = { kind: 'set password', user: name, password } as const;
+  await applyAndReport(
+    context,
+    change,
+    'userChangePassword',
+    { name, password },
+    'Password updated',
+  );
 }
 
 export async function runUserGrantRole(context: Context): Promise<void> {
-  const missing = 'user grant command requires user name and role name as its argument';
-  const [user = '', role = ''] = exactly(context.words, 2, missing);
-  const said = `Role ${role} is granted to user ${user}`;
-  await change(
+  const usageMessage = 'user grant command requires user name and role name as its argument';
+  const [user = '', role = ''] = exactly(context.words, 2, usageMessage);
+  const successMessage = `Role ${role} is granted to user ${user}`;
+  await applyAndReport(
     context,
     { kind: 'grant roles', user, roles: [role] },
     'userGrantRole',
     { user, role },
-    said,
+    successMessage,
   );
 }
 
 export async function runUserRevokeRole(context: Context): Promise<void> {
-  const missing = 'user revoke-role requires user name and role name as its argument';
-  const [name = '', role = ''] = exactly(context.words, 2, missing);
-  await change(
+  const usageMessage = 'user revoke-role requires user name and role name as its argument';
+  const [name = '', role = ''] = exactly(context.words, 2, usageMessage);
+  await applyAndReport(
     context,
     { kind: 'revoke roles', user: name, roles: [role] },
     'userRevokeRole',
@@ -175,9 +181,9 @@ export async function runUserRevokeRole(context: Context): Promise<void> {
 }
 
 export async function runRoleAdd(context: Context): Promise<void> {
-  const missing = 'role add command requires role name as its argument';
-  const name = onlyWord(context.words, missing);
-  await change(
+  const usageMessage = 'role add command requires role name as its argument';
+  const name = onlyWord(context.words, usageMessage);
+  await applyAndReport(
     context,
     { kind: 'add role', role: name },
     'roleAdd',
@@ -187,9 +193,9 @@ export async function runRoleAdd(context: Context): Promise<void> {
 }
 
 export async function runRoleDelete(context: Context): Promise<void> {
-  const missing = 'role delete command requires role name as its argument';
-  const role = onlyWord(context.words, missing);
-  await change(
+  const usageMessage = 'role delete command requires role name as its argument';
+  const role = onlyWord(context.words, usageMessage);
+  await applyAndReport(
     context,
     { kind: 'remove role', role },
     'roleDelete',
@@ -199,23 +205,23 @@ export async function runRoleDelete(context: Context): Promise<void> {
 }
 
 export async function runRoleGet(context: Context): Promise<void> {
-  const missing = 'role get command requires role name as its argument';
-  const role = onlyWord(context.words, missing);
-  const both = readsBoth(context);
-  if (both !== undefined) context.print(roleText(role, await both.permissionsOf(role)));
+  const usageMessage = 'role get command requires role name as its argument';
+  const role = onlyWord(context.words, usageMessage);
+  const both = bothAccountsForReading(context);
+  if (both !== undefined) context.print(formatRole(role, await both.permissionsOf(role)));
   else showRole(context, role, await context.caller.call('roleGet', { role }, context.limits));
 }
 
-function roleText(name: string, { read, write }: Permissions): string {
-  return `Role ${bytesOf(name)}\nKV Read:\n${lines(read, '\t')}KV Write:\n${lines(write, '\t')}`;
+function formatRole(name: string, { read, write }: Permissions): string {
+  return `Role ${bytesOf(name)}\nKV Read:\n${formatLines(read, '\t')}KV Write:\n${formatLines(write, '\t')}`;
 }
 
-function showRole({ show }: Context, name: string, answer: ResponseOf<'roleGet'>): void {
-  const { perm, header } = answer;
+function showRole({ show }: Context, name: string, response: ResponseOf<'roleGet'>): void {
+  const { perm, header } = response;
   const ranges = (access: keyof Permissions): readonly string[] =>
     perm.filter(({ permType }) => allows(permType, access)).map(rangeText);
   show({
-    simple: () => roleText(name, { read: ranges('read'), write: ranges('write') }),
+    simple: () => formatRole(name, { read: ranges('read'), write: ranges('write') }),
     fields: () =>
       headerFields(header) +
       perm
@@ -225,25 +231,25 @@ function showRole({ show }: Context, name: string, answer: ResponseOf<'roleGet'>
           return `"PermType" :  ${type.toUpperCase()}\n${keys}`;
         })
         .join(''),
-    ...messageForms(rpcs.roleGet.response, answer),
+    ...messageForms(rpcs.roleGet.response, response),
   });
 }
 
 export async function runRoleList(context: Context): Promise<void> {
   const { words, caller, limits, print, show } = context;
   exactly(words, 0, 'role list command requires no arguments');
-  const both = readsBoth(context);
+  const both = bothAccountsForReading(context);
   if (both !== undefined) {
-    print(lines(await both.roles()));
+    print(formatLines(await both.roles()));
     return;
   }
-  const answer = await caller.call('roleList', {}, limits);
-  const { roles, header } = answer;
+  const response = await caller.call('roleList', {}, limits);
+  const { roles, header } = response;
   show({
-    simple: () => lines(roles),
+    simple: () => formatLines(roles),
     fields: () =>
       `${headerFields(header)}"Roles" :${roles.map((role) => ` ${quoted(bytesOf(role))}`).join('')}\n`,
-    ...messageForms(rpcs.roleList.response, answer),
+    ...messageForms(rpcs.roleList.response, response),
   });
 }
 
@@ -253,62 +259,68 @@ export async function runRoleGrantPermission(context: Context): Promise<void> {
   const { words, flags } = context;
   const [name = '', type = '', key, end] = words;
   if (key === undefined) {
-    const wanted = 'role name, permission type, and key [endkey]';
-    throw badArguments(`role grant command requires ${wanted} as its argument`);
+    const expectedArgs = 'role name, permission type, and key [endkey]';
+    throw badArguments(`role grant command requires ${expectedArgs} as its argument`);
   }
   const permType = permissionNames.indexOf(type.toLowerCase());
   if (permType < 0) throw badArguments(`invalid permission type: ${type}`);
-  const perm = { permType, ...grantedRange(flags, key, end) };
+  const perm = { permType, ...parsePermissionRange(flags, key, end) };
   const [read, write] = [allows(permType, 'read'), allows(permType, 'write')];
-  const meaning = {
+  const change = {
     kind: 'set permission',
     role: name,
     pattern: patternOf(perm),
     read,
     write,
   } as const;
-  await change(context, meaning, 'roleGrantPermission', { name, perm }, `Role ${name} updated`);
+  await applyAndReport(
+    context,
+    change,
+    'roleGrantPermission',
+    { name, perm },
+    `Role ${name} updated`,
+  );
 }
 
 export async function runRoleRevokePermission(context: Context): Promise<void> {
   const { words, flags } = context;
   const [role = '', key, end] = words;
   if (key === undefined) {
-    const wanted = 'role name and key [endkey]';
-    throw badArguments(`role revoke-permission command requires ${wanted} as its argument`);
+    const expectedArgs = 'role name and key [endkey]';
+    throw badArguments(`role revoke-permission command requires ${expectedArgs} as its argument`);
   }
-  const range = grantedRange(flags, key, end);
+  const range = parsePermissionRange(flags, key, end);
   const { rangeEnd } = range;
-  const what =
+  const target =
     rangeEnd === ''
       ? `key ${key}`
       : `range [${key}, ${rangeEnd === openEnd ? '<open ended>' : `${end ?? textOf(rangeEnd)})`}`;
-  const said = `Permission of ${what} is revoked from role ${role}`;
-  const meaning = {
+  const successMessage = `Permission of ${target} is revoked from role ${role}`;
+  const change = {
     kind: 'set permission',
     role,
     pattern: patternOf(range),
     read: false,
     write: false,
   } as const;
-  await change(context, meaning, 'roleRevokePermission', { role, ...range }, said);
+  await applyAndReport(context, change, 'roleRevokePermission', { role, ...range }, successMessage);
 }
 
-function grantedRange(
+function parsePermissionRange(
   flags: Flags,
-  word: string,
+  keyArg: string,
   end: string | undefined,
 ): { readonly key: string; readonly rangeEnd: string } {
   const [isPrefix, isFromKey] = [flags.bool('prefix'), flags.bool('from-key')];
-  if (end !== undefined && word !== '') {
+  if (end !== undefined && keyArg !== '') {
     const flag = isPrefix ? '--prefix' : isFromKey ? '--from-key' : undefined;
     if (flag !== undefined) throw badArguments(`unexpected endkey argument with ${flag} flag`);
-    return { key: bytesOf(word), rangeEnd: bytesOf(end) };
+    return { key: bytesOf(keyArg), rangeEnd: bytesOf(end) };
   }
   if (isPrefix && isFromKey) {
     throw badArguments('--from-key and --prefix flags are mutually exclusive');
   }
-  const key = bytesOf(word);
+  const key = bytesOf(keyArg);
   if (key === '') return { key: openEnd, rangeEnd: isPrefix || isFromKey ? openEnd : '' };
   return { key, rangeEnd: isPrefix ? endOfPrefix(key) : isFromKey ? openEnd : '' };
 }
@@ -329,15 +341,15 @@ export async function runAuthDisable(context: Context): Promise<void> {
 
 export async function runAuthStatus({ words, both, caller, limits, show }: Context): Promise<void> {
   exactly(words, 0, 'auth status command does not accept any arguments');
-  const answer = await caller.call('authStatus', {}, limits);
-  const { enabled, authRevision, header } = answer;
+  const response = await caller.call('authStatus', {}, limits);
+  const { enabled, authRevision, header } = response;
   show({
     simple: () => `Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`,
     fields: () =>
       headerFields(header) +
       fieldLine('Enabled', enabled) +
       fieldLine('AuthRevision', authRevision),
-    ...messageForms(rpcs.authStatus.response, answer),
+    ...messageForms(rpcs.authStatus.response, response),
   });
   await both?.compareSwitch(enabled);
 }

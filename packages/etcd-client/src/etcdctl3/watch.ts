@@ -17,7 +17,7 @@ import { goJson } from './go-json.js';
 import { quoted } from './go-text.js';
 import { endText, startFailure } from './program-end.js';
 
-type Wanted = {
+type WatchSpec = {
   readonly flags: Flags;
   readonly range: readonly string[];
   readonly program: readonly string[];
@@ -25,16 +25,16 @@ type Wanted = {
 
 export async function runWatch(context: Context): Promise<void> {
   const { environment } = context.io;
-  const named = environment['ETCDCTL_WATCH_KEY'] ?? '';
-  const end = environment['ETCDCTL_WATCH_RANGE_END'] ?? '';
-  if (named === '' && end !== '') {
-    const got = `got ETCDCTL_WATCH_RANGE_END=${quoted(bytesOf(end))}`;
-    throw badArguments(`ETCDCTL_WATCH_KEY is empty but ${got}`);
+  const watchKey = environment['ETCDCTL_WATCH_KEY'] ?? '';
+  const rangeEnd = environment['ETCDCTL_WATCH_RANGE_END'] ?? '';
+  if (watchKey === '' && rangeEnd !== '') {
+    const detail = `got ETCDCTL_WATCH_RANGE_END=${quoted(bytesOf(rangeEnd))}`;
+    throw badArguments(`ETCDCTL_WATCH_KEY is empty but ${detail}`);
   }
-  const fromVariables = [named, end].filter((word) => word !== '');
-  if (context.flags.bool('interactive')) return watchLines(context, fromVariables);
-  const wanted = wantedOf(context, fromVariables);
-  await follow(context, wanted);
+  const environmentRange = [watchKey, rangeEnd].filter((arg) => arg !== '');
+  if (context.flags.bool('interactive')) return watchInteractively(context, environmentRange);
+  const spec = parseWatchSpec(context, environmentRange);
+  await streamEvents(context, spec);
   if (context.io.signal.aborted) return;
   throw new Exit('interrupted', 'watch is canceled by the server');
 }
@@ -43,7 +43,10 @@ export async function runWatch(context: Context): Promise<void> {
  * Reads commands such as `watch --prefix key` from standard input. `progress` prints the revision
  * that each watch has reached.
  */
-async function watchLines(context: Context, fromVariables: readonly string[]): Promise<void> {
+async function watchInteractively(
+  context: Context,
+  environmentRange: readonly string[],
+): Promise<void> {
   const { io, print } = context;
   const watches: { revision: number }[] = [];
   const lines = io.readLines()[Symbol.asyncIterator]();
@@ -53,36 +56,36 @@ async function watchLines(context: Context, fromVariables: readonly string[]): P
     const next = await Promise.race([lines.next(), failure]);
     if (next.done === true) break;
     const line = next.value;
-    const [command, ...words] = splitLine(line);
-    const shown = textOf(line);
+    const [command, ...args] = splitLine(line);
+    const lineText = textOf(line);
     if (command === 'progress') {
       for (const { revision } of watches) print(`progress notify: ${revision}\n`);
     } else if (command !== 'watch') {
-      const known = command === undefined ? 'watch and progress supported' : 'only support watch';
-      io.stderr(`Invalid command ${shown} (${known})\n`);
-    } else if (words.length === 0 && fromVariables.length === 0) {
-      io.stderr(`Invalid command ${shown} (command type or key is not provided)\n`);
+      const hint = command === undefined ? 'watch and progress supported' : 'only support watch';
+      io.stderr(`Invalid command ${lineText} (${hint})\n`);
+    } else if (args.length === 0 && environmentRange.length === 0) {
+      io.stderr(`Invalid command ${lineText} (command type or key is not provided)\n`);
     } else {
-      const parsed = parseWords(words, commandFlags('watch'));
+      const parsed = parseWords(args, commandFlags('watch'));
       const progress = { revision: 0 };
       watches.push(progress);
-      const wanted = wantedOf(parsed, fromVariables);
-      follow(context, wanted, progress).catch(fail);
+      const spec = parseWatchSpec(parsed, environmentRange);
+      streamEvents(context, spec, progress).catch(fail);
     }
   }
   throw new Exit('invalidInput', 'error reading watch request line: EOF');
 }
 
-function wantedOf(parsed: Parsed, fromVariables: readonly string[]): Wanted {
-  const { flags, words, wordsBeforeDashes = words.length } = parsed;
-  const [given, program] = [words.slice(0, wordsBeforeDashes), words.slice(wordsBeforeDashes)];
+function parseWatchSpec(parsed: Parsed, environmentRange: readonly string[]): WatchSpec {
+  const { flags, words: args, wordsBeforeDashes = args.length } = parsed;
+  const [rangeArgs, program] = [args.slice(0, wordsBeforeDashes), args.slice(wordsBeforeDashes)];
   if (parsed.wordsBeforeDashes !== undefined && program.length === 0) {
     throw badArguments('bad number of arguments (found separator --, but no commands)');
   }
-  if (fromVariables.length > 0 && given.length > 0) {
+  if (environmentRange.length > 0 && rangeArgs.length > 0) {
     throw badArguments('bad number of arguments (found conflicting environment key)');
   }
-  const range = given.length > 0 ? given : fromVariables;
+  const range = rangeArgs.length > 0 ? rangeArgs : environmentRange;
   if (range.length === 0 || range.length > 2) throw badArguments('bad number of arguments');
   if (range.length === 2 && flags.bool('prefix')) {
     throw badArguments('`range_end` and `--prefix` are mutually exclusive');
@@ -91,9 +94,9 @@ function wantedOf(parsed: Parsed, fromVariables: readonly string[]): Wanted {
 }
 
 /** Resolves when the cluster or the user ends the watch. Keeps `progress` at the last revision that was printed. */
-async function follow(
+async function streamEvents(
   context: Context,
-  { flags, range, program }: Wanted,
+  { flags, range, program }: WatchSpec,
   progress?: { revision: number },
 ): Promise<void> {
   const { caller, io, show } = context;
@@ -106,21 +109,21 @@ async function follow(
     prevKv: flags.bool('prev-kv'),
     progressNotify: flags.bool('progress-notify'),
   };
-  const onBegin = (revision: number): void => {
+  const onStarted = (revision: number): void => {
     if (progress !== undefined) progress.revision = revision;
   };
   try {
-    for await (const response of watchResponses(caller, request, io.signal, onBegin)) {
+    for await (const response of watchResponses(caller, request, io.signal, onStarted)) {
       const revision = response.header?.revision ?? 0;
       if (progress !== undefined) progress.revision = revision;
       if (response.events.length === 0) context.print(`progress notify: ${revision}\n`);
       else show(watchAnswer(response, context));
       for (const event of program.length === 0 ? [] : response.events) {
-        await run(context, program, {
+        await runEventProgram(context, program, {
           ETCD_WATCH_REVISION: String(revision),
-          ETCD_WATCH_EVENT_TYPE: `"${typeOf(event)}"`,
-          ETCD_WATCH_KEY: variable(event.kv?.key),
-          ETCD_WATCH_VALUE: variable(event.kv?.value),
+          ETCD_WATCH_EVENT_TYPE: `"${eventTypeName(event)}"`,
+          ETCD_WATCH_KEY: quoteVariable(event.kv?.key),
+          ETCD_WATCH_VALUE: quoteVariable(event.kv?.value),
         });
       }
     }
@@ -130,52 +133,54 @@ async function follow(
   }
 }
 
-function variable(bytes = ''): string {
+function quoteVariable(bytes = ''): string {
   return textOf(quoted(bytes));
 }
 
-async function run(
+async function runEventProgram(
   { io }: Context,
   program: readonly string[],
   variables: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const why = await io.runProgram(program, { variables }).then(
+  const failure = await io.runProgram(program, { variables }).then(
     (code) => (code === 0 ? undefined : endText(code)),
     (error: unknown) => startFailure(program[0] ?? '', error),
   );
-  if (why === undefined) return;
-  io.stderr(`command [${program.map((word) => JSON.stringify(word)).join(' ')}] error (${why})\n`);
+  if (failure === undefined) return;
+  io.stderr(
+    `command [${program.map((arg) => JSON.stringify(arg)).join(' ')}] error (${failure})\n`,
+  );
   throw new Exit('error');
 }
 
 type Event = WatchResponse['events'][number];
 
-function typeOf({ type }: Event): string {
+function eventTypeName({ type }: Event): string {
   return type === 1 ? 'DELETE' : 'PUT';
 }
 
 export function watchAnswer(response: WatchResponse, { pair }: Display): Answer {
   const { header, events, compactRevision, canceled, created } = response;
-  const each = (of: (event: Event) => string): string => events.map(of).join('');
+  const renderEvents = (render: (event: Event) => string): string => events.map(render).join('');
   return {
     simple: () =>
-      each((event) => {
+      renderEvents((event) => {
         const { kv, prevKv } = event;
-        return `${typeOf(event)}\n${prevKv ? pair(prevKv) : ''}${kv ? pair(kv) : ''}`;
+        return `${eventTypeName(event)}\n${prevKv ? pair(prevKv) : ''}${kv ? pair(kv) : ''}`;
       }),
     fields: () =>
       headerFields(header) +
-      each((event) => {
+      renderEvents((event) => {
         const { kv, prevKv } = event;
-        const before = prevKv ? pairFields(prevKv, 'Prev') : '';
-        return `"Type" : ${typeOf(event)}\n${before}${kv ? pairFields(kv) : ''}`;
+        const prevFields = prevKv ? pairFields(prevKv, 'Prev') : '';
+        return `"Type" : ${eventTypeName(event)}\n${prevFields}${kv ? pairFields(kv) : ''}`;
       }),
     ...messageForms(rpcs.watch.response, response),
     json: () => {
-      const head = goJson(responseHeader, header ?? {});
-      const list = each((event) => `,${goJson(eventType, event)}`).slice(1);
+      const headerJson = goJson(responseHeader, header ?? {});
+      const list = renderEvents((event) => `,${goJson(eventType, event)}`).slice(1);
       const rest = `"CompactRevision":${compactRevision},"Canceled":${canceled},"Created":${created}`;
-      return `{"Header":${head},"Events":[${list}],${rest}}\n`;
+      return `{"Header":${headerJson},"Events":[${list}],${rest}}\n`;
     },
   };
 }

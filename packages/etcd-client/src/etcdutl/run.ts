@@ -26,7 +26,7 @@ type Context = Display & {
   readonly words: readonly string[];
 };
 
-const runs: Readonly<Record<CommandName, (context: Context) => Promise<void> | void>> = {
+const handlers: Readonly<Record<CommandName, (context: Context) => Promise<void> | void>> = {
   defrag: runDefrag,
   hashkv: runHashKv,
   migrate: runMigrate,
@@ -38,15 +38,15 @@ const runs: Readonly<Record<CommandName, (context: Context) => Promise<void> | v
 };
 
 /** Runs one command line and returns the exit code. Never rejects. */
-export async function runEtcdutl(given: readonly string[], io: Output): Promise<number> {
-  const { name, rest } = findCommand(given, etcdutl);
+export async function runEtcdutl(argv: readonly string[], io: Output): Promise<number> {
+  const { name, rest } = findCommand(argv, etcdutl);
   try {
     await run(name, rest, io);
     return 0;
   } catch (error) {
     // An `Exit` has no message if the reason was already printed.
-    const why = error instanceof Exit ? error.message : errorMessage(error);
-    if (why !== '') io.stderr(`Error: ${why}\n`);
+    const reason = error instanceof Exit ? error.message : errorMessage(error);
+    if (reason !== '') io.stderr(`Error: ${reason}\n`);
     if (error instanceof UsageExit) {
       io.stderr(`${name === '' ? globalHelp(etcdutl) : helpText(name, etcdutl)}\n`);
     }
@@ -55,12 +55,12 @@ export async function runEtcdutl(given: readonly string[], io: Output): Promise<
 }
 
 async function run(name: string, rest: readonly string[], io: Output): Promise<void> {
-  const command = Object.entries(runs).find(([one]) => one === name)?.[1];
-  const known = command === undefined ? [] : (etcdutl.commands[name]?.flags ?? []);
-  const { flags, words } = parseWords(rest, [...known, ...etcdutl.globalFlags, helpFlag]);
-  if (command === undefined) {
-    const [word = ''] = words;
-    if (name === '' && word !== '' && word !== 'help') throw unknownCommand(word);
+  const handler = Object.entries(handlers).find(([commandName]) => commandName === name)?.[1];
+  const flagDefinitions = handler === undefined ? [] : (etcdutl.commands[name]?.flags ?? []);
+  const { flags, words } = parseWords(rest, [...flagDefinitions, ...etcdutl.globalFlags, helpFlag]);
+  if (handler === undefined) {
+    const [arg = ''] = words;
+    if (name === '' && arg !== '' && arg !== 'help') throw unknownCommandError(arg);
     const topic = name === '' ? findCommand(words.slice(1), etcdutl).name : name;
     io.stdout(topic === '' ? globalHelp(etcdutl) : helpText(topic, etcdutl));
     return;
@@ -70,38 +70,39 @@ async function run(name: string, rest: readonly string[], io: Output): Promise<v
     return;
   }
   const display = displayOf(flags.text('write-out'), false, io.stdout);
-  await command({ ...display, io, flags, words });
+  await handler({ ...display, io, flags, words });
 }
 
-function unknownCommand(word: string): Exit {
-  const here = nearestName(word, Object.keys(etcdutl.commands));
-  const hint = here === undefined ? '' : `\n\nDid you mean this?\n\t${here}\n`;
-  const said = `unknown command "${word}" for "etcdutl"`;
-  return new Exit('error', `${said}${hint}\nRun 'etcdutl --help' for usage.`);
+function unknownCommandError(arg: string): Exit {
+  const suggestion = nearestName(arg, Object.keys(etcdutl.commands));
+  const hint = suggestion === undefined ? '' : `\n\nDid you mean this?\n\t${suggestion}\n`;
+  const message = `unknown command "${arg}" for "etcdutl"`;
+  return new Exit('error', `${message}${hint}\nRun 'etcdutl --help' for usage.`);
 }
 
 function runSnapshotStatus({ words, show }: Context): void {
   const path = onlyWord(words, 'snapshot status requires exactly one argument');
   const summary = readDatabase(path, summaryOf);
-  const { hash, revision, liveKeys: totalKey, totalSize, version: ofStorage } = summary;
+  const { hash, revision, liveKeys: totalKey, totalSize, version: storageVersion } = summary;
   const row = [hash.toString(16), String(revision), String(totalKey), sizeText(totalSize)];
-  const heads = ['hash', 'revision', 'total keys', 'total size', 'version'];
+  const headers = ['hash', 'revision', 'total keys', 'total size', 'version'];
   show({
-    ...tableForms(heads, [[...row, ofStorage]]),
+    ...tableForms(headers, [[...row, storageVersion]]),
     fields: () =>
       fieldLine('Hash', hash) +
       fieldLine('Revision', revision) +
       fieldLine('Keys', totalKey) +
       fieldLine('Size', totalSize) +
-      `"Version" : ${ofStorage}\n`,
-    json: () => `${JSON.stringify({ hash, revision, totalKey, totalSize, version: ofStorage })}\n`,
+      `"Version" : ${storageVersion}\n`,
+    json: () =>
+      `${JSON.stringify({ hash, revision, totalKey, totalSize, version: storageVersion })}\n`,
   });
 }
 
 function runHashKv({ words, flags, show }: Context): void {
   const path = onlyWord(words, `accepts 1 arg(s), received ${words.length}`);
-  const told = readDatabase(path, (database) => historyHashOf(database, flags.int('rev')));
-  const { hash, revision: hashRevision, compactRevision } = told;
+  const historyHash = readDatabase(path, (database) => historyHashOf(database, flags.int('rev')));
+  const { hash, revision: hashRevision, compactRevision } = historyHash;
   const row = [hash, hashRevision, compactRevision].map(String);
   show({
     ...tableForms(['hash', 'hash revision', 'compact revision'], [row]),
@@ -114,21 +115,21 @@ function runHashKv({ words, flags, show }: Context): void {
 }
 
 function runDefrag({ flags, io }: Context): void {
-  const folder = needed(flags, 'data-dir');
-  const fail = (why: string): Exit =>
-    new Exit('error', `Failed to defragment etcd data[${folder}] (${why})`);
-  const whose = ownerOf(folder);
-  if (whose === 'etcd') throw fail(`it belongs to a real etcd: ${ownTool}`);
-  if (whose === undefined) throw fail(missing(folder));
+  const dir = requireFlag(flags, 'data-dir');
+  const fail = (reason: string): Exit =>
+    new Exit('error', `Failed to defragment etcd data[${dir}] (${reason})`);
+  const owner = detectDataOwner(dir);
+  if (owner === 'etcd') throw fail(`it belongs to a real etcd: ${useRealEtcdutlAdvice}`);
+  if (owner === undefined) throw fail(missingDatabaseMessage(dir));
   io.stderr(
-    `${folder} does not need defragmentation: Corral does not store its data in a bbolt ` +
+    `${dir} does not need defragmentation: Corral does not store its data in a bbolt ` +
       'database\n',
   );
 }
 
 function runMigrate({ flags }: Context): void {
-  const folder = needed(flags, 'data-dir');
-  const target = needed(flags, 'target-version');
+  const dir = requireFlag(flags, 'data-dir');
+  const target = requireFlag(flags, 'target-version');
   if (!/^\d+\.\d+$/.test(target)) {
     throw badArguments(`wrong target version format, expected "X.Y", got "${target}"`);
   }
@@ -136,37 +137,37 @@ function runMigrate({ flags }: Context): void {
   if (major < 3 || (major === 3 && minor < 5)) {
     throw badArguments(`target version "${target}" not supported. Minimal "3.5"`);
   }
-  const whose = ownerOf(folder);
-  if (whose === undefined) throw new Exit('error', missing(folder));
-  if (whose === 'etcd') {
-    throw new Exit('error', `${folder} is the data directory of a real etcd: ${ownTool}`);
+  const owner = detectDataOwner(dir);
+  if (owner === undefined) throw new Exit('error', missingDatabaseMessage(dir));
+  if (owner === 'etcd') {
+    throw new Exit('error', `${dir} is the data directory of a real etcd: ${useRealEtcdutlAdvice}`);
   }
-  const how =
+  const advice =
     'To move its keys, save a snapshot and restore it with the etcdutl of the target version';
   throw new Exit(
     'error',
-    `${folder} contains Corral data, which no version of etcd can read. ${how}`,
+    `${dir} contains Corral data, which no version of etcd can read. ${advice}`,
   );
 }
 
-const ownTool = 'use the etcdutl that came with that etcd';
+const useRealEtcdutlAdvice = 'use the etcdutl that came with that etcd';
 
-function needed(flags: Flags, name: string): string {
+function requireFlag(flags: Flags, name: string): string {
   const value = flags.text(name);
   if (value === '') throw new UsageExit('error', `required flag(s) "${name}" not set`);
   return value;
 }
 
 /** Detects which server wrote a data directory. Only a real etcd has a database file there. */
-function ownerOf(folder: string): 'etcd' | 'corral' | undefined {
-  if (existsSync(databaseOf(folder))) return 'etcd';
-  return existsSync(join(folder, 'member', 'wal')) ? 'corral' : undefined;
+function detectDataOwner(dir: string): 'etcd' | 'corral' | undefined {
+  if (existsSync(databasePath(dir))) return 'etcd';
+  return existsSync(join(dir, 'member', 'wal')) ? 'corral' : undefined;
 }
 
-function databaseOf(folder: string): string {
-  return join(folder, 'member', 'snap', 'db');
+function databasePath(dir: string): string {
+  return join(dir, 'member', 'snap', 'db');
 }
 
-function missing(folder: string): string {
-  return `stat ${databaseOf(folder)}: no such file or directory`;
+function missingDatabaseMessage(dir: string): string {
+  return `stat ${databasePath(dir)}: no such file or directory`;
 }

@@ -21,28 +21,28 @@ export type Answer = {
 };
 
 /** Sends a request and reads the complete response. */
-export async function exchange(baseUrl: string, asked: Asked): Promise<Answer> {
-  const response = await open(baseUrl, asked);
+export async function exchange(baseUrl: string, options: Asked): Promise<Answer> {
+  const response = await open(baseUrl, options);
   return finish(response);
 }
 
 /** Sends a request and resolves when the response headers arrive. The caller must read or destroy the body. */
-export function open(baseUrl: string, asked: Asked): Promise<IncomingMessage> {
+export function open(baseUrl: string, options: Asked): Promise<IncomingMessage> {
   const { hostname, port } = new URL(baseUrl);
-  const headers: Record<string, string | number> = { ...asked.headers };
-  if (asked.body !== undefined) headers['Content-Length'] = Buffer.byteLength(asked.body);
+  const headers: Record<string, string | number> = { ...options.headers };
+  if (options.body !== undefined) headers['Content-Length'] = Buffer.byteLength(options.body);
   return new Promise((resolve, reject) => {
     const request = httpRequest({
       host: hostname,
       port,
-      method: asked.method,
-      path: asked.path,
+      method: options.method,
+      path: options.path,
       headers,
-      agent: asked.agent ?? false,
+      agent: options.agent ?? false,
     });
     request.on('response', resolve);
     request.on('error', reject);
-    request.end(asked.body);
+    request.end(options.body);
   });
 }
 

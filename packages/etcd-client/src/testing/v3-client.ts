@@ -25,8 +25,8 @@ export class CallFailure extends Error {
 export class V3Client implements Disposable {
   readonly #session: ClientHttp2Session;
 
-  constructor(to: string | ClientHttp2Session) {
-    this.#session = typeof to === 'string' ? connect(to) : to;
+  constructor(target: string | ClientHttp2Session) {
+    this.#session = typeof target === 'string' ? connect(target) : target;
     // Session errors are also reported on the streams.
     this.#session.on('error', () => undefined);
   }
@@ -40,10 +40,10 @@ export class V3Client implements Disposable {
     const stream = this.open(name, metadata);
     stream.send(request);
     stream.end();
-    const answer = await stream.next();
-    if (answer === undefined) throw new CallFailure(0, 'no response');
+    const response = await stream.next();
+    if (response === undefined) throw new CallFailure(0, 'no response');
     await stream.next();
-    return answer;
+    return response;
   }
 
   open<Name extends RpcName>(
@@ -64,37 +64,37 @@ export class V3Client implements Disposable {
 export class V3Stream<Request extends object, Response extends object> {
   readonly raw: ClientHttp2Stream;
   readonly #rpc: Rpc<object, object>;
-  #bytes = Buffer.alloc(0);
+  #buffer = Buffer.alloc(0);
   #failure: CallFailure | undefined;
-  #isOver = false;
+  #isClosed = false;
 
   constructor(stream: ClientHttp2Stream, rpc: Rpc<object, object>) {
     this.raw = stream;
     this.#rpc = rpc;
-    const note = (headers: IncomingHttpHeaders): void => {
+    const recordStatus = (headers: IncomingHttpHeaders): void => {
       const status = headers['grpc-status'];
       if (status === undefined || status === '0') return;
       const message = decodeURIComponent(String(headers['grpc-message']));
       this.#failure = new CallFailure(Number(status), message);
     };
-    stream.on('response', note);
-    stream.on('trailers', note);
+    stream.on('response', recordStatus);
+    stream.on('trailers', recordStatus);
     stream.on('error', (error: Error) => (this.#failure ??= new CallFailure(-1, error.message)));
     stream.on('close', () => {
-      this.#isOver = true;
+      this.#isClosed = true;
       stream.emit('activity');
     });
     stream.on('data', (chunk: Buffer) => {
-      this.#bytes = Buffer.concat([this.#bytes, chunk]);
+      this.#buffer = Buffer.concat([this.#buffer, chunk]);
       stream.emit('activity');
     });
   }
 
   send(request: Request): void {
     const message = this.#rpc.request.encode(request);
-    const head = Buffer.alloc(5);
-    head.writeUInt32BE(message.length, 1);
-    this.raw.write(Buffer.concat([head, message]));
+    const frameHeader = Buffer.alloc(5);
+    frameHeader.writeUInt32BE(message.length, 1);
+    this.raw.write(Buffer.concat([frameHeader, message]));
   }
 
   end(): void {
@@ -104,14 +104,14 @@ export class V3Stream<Request extends object, Response extends object> {
   /** Returns the next message, or undefined at the end of the stream. Throws if the call failed. */
   async next(): Promise<Response | undefined> {
     for (;;) {
-      const end = this.#bytes.length < 5 ? Infinity : 5 + this.#bytes.readUInt32BE(1);
-      if (end <= this.#bytes.length) {
-        const message = this.#bytes.subarray(5, end);
-        this.#bytes = this.#bytes.subarray(end);
+      const frameEnd = this.#buffer.length < 5 ? Infinity : 5 + this.#buffer.readUInt32BE(1);
+      if (frameEnd <= this.#buffer.length) {
+        const message = this.#buffer.subarray(5, frameEnd);
+        this.#buffer = this.#buffer.subarray(frameEnd);
         return this.#rpc.response.decode(message) as Response;
       }
-      if (this.#failure !== undefined && this.#isOver) throw this.#failure;
-      if (this.#isOver) return undefined;
+      if (this.#failure !== undefined && this.#isClosed) throw this.#failure;
+      if (this.#isClosed) return undefined;
       await once(this.raw, 'activity');
     }
   }

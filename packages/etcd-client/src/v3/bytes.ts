@@ -51,9 +51,9 @@ export function rangeOf(range: Range): { readonly key: string; readonly rangeEnd
 
 /** Returns the smallest key that is greater than all keys starting with `prefix`. */
 export function endOfPrefix(prefix: string): string {
-  const short = prefix.replace(/\u00ff+$/, '');
-  if (short === '') return openEnd;
-  return short.slice(0, -1) + String.fromCharCode(short.charCodeAt(short.length - 1) + 1);
+  const trimmed = prefix.replace(/\u00ff+$/, '');
+  if (trimmed === '') return openEnd;
+  return trimmed.slice(0, -1) + String.fromCharCode(trimmed.charCodeAt(trimmed.length - 1) + 1);
 }
 
 export function keyValueOf({ key, value, ...rest }: KeyValueMessage): KeyValue {

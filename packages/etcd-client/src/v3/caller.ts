@@ -27,7 +27,7 @@ export type AnswerOf<Name extends RpcName> = ResponseOf<Name> & { readonly endpo
 export type Work = Disposable & { readonly signal: AbortSignal };
 
 /** Calls that are read-only or idempotent, and can be retried on any endpoint. */
-const repeatable: ReadonlySet<RpcName> = new Set<RpcName>([
+const idempotentRpcs: ReadonlySet<RpcName> = new Set<RpcName>([
   ...(['range', 'leaseKeepAlive', 'leaseTimeToLive', 'leaseLeases', 'memberList'] as const),
   ...(['status', 'hash', 'hashKv', 'authenticate', 'authStatus'] as const),
   ...(['userGet', 'userList', 'roleGet', 'roleList'] as const),
@@ -36,7 +36,7 @@ const repeatable: ReadonlySet<RpcName> = new Set<RpcName>([
 export class Etcd3Caller {
   readonly #connections: Connections | GrpcConnections;
   readonly #sender: EtcdSender;
-  readonly #works = new Set<AbortController>();
+  readonly #tasks = new Set<AbortController>();
   #isClosed = false;
   readonly #login: Login | undefined;
 
@@ -45,7 +45,7 @@ export class Etcd3Caller {
     // gateway.
     const hasCertificate = options.cert !== undefined;
     this.#connections = hasCertificate ? new GrpcConnections(options) : new Connections(options);
-    const limits = rounds === undefined ? {} : { rounds };
+    const roundsOption = rounds === undefined ? {} : { rounds };
     const exchange: Exchange = {
       exchange: (endpoint, request) =>
         this.#isClosed
@@ -53,9 +53,9 @@ export class Etcd3Caller {
           : this.#connections.exchange(endpoint, request),
       close: () => this.#connections.close(),
     };
-    this.#sender = new EtcdSender({ ...options, ...limits, exchange }, v3Rules);
-    const ask = (): Promise<string | undefined> => this.#authenticate(username, password);
-    this.#login = username === '' ? undefined : new Login(this.clock, ask);
+    this.#sender = new EtcdSender({ ...options, ...roundsOption, exchange }, v3Rules);
+    const authenticate = (): Promise<string | undefined> => this.#authenticate(username, password);
+    this.#login = username === '' ? undefined : new Login(this.clock, authenticate);
   }
 
   get endpoints(): EtcdSender['endpoints'] {
@@ -70,14 +70,14 @@ export class Etcd3Caller {
   begin(): Work {
     // Each task gets its own controller, because a shared signal would keep a reference to every
     // task forever.
-    const end = new AbortController();
-    if (this.#isClosed) end.abort(closedError());
-    else this.#works.add(end);
+    const controller = new AbortController();
+    if (this.#isClosed) controller.abort(closedError());
+    else this.#tasks.add(controller);
     const dispose = (): void => {
-      this.#works.delete(end);
-      end.abort();
+      this.#tasks.delete(controller);
+      controller.abort();
     };
-    return { signal: end.signal, [Symbol.dispose]: dispose };
+    return { signal: controller.signal, [Symbol.dispose]: dispose };
   }
 
   /**
@@ -91,32 +91,32 @@ export class Etcd3Caller {
     request: RequestOf<Name>,
     options: CallOptions & { readonly repeats?: boolean } = {},
   ): Promise<AnswerOf<Name>> {
-    const rpc = rpcOf(name);
+    const rpc = lookUpRpc(name);
     const body = writeJson(rpc.request, request);
-    if (body.includes('\\udc') && lostBytes.test(body))
+    if (body.includes('\\udc') && rawBytePattern.test(body))
       throw new TypeError('names and passwords must be valid UTF-8');
-    const idempotent = options.repeats ?? repeatable.has(name);
+    const idempotent = options.repeats ?? idempotentRpcs.has(name);
     const { signal, timeoutMs = this.#sender.timeoutMs } = options;
     const deadline = this.clock.now() + timeoutMs;
     const send = (path: string): Promise<Answered> => {
       const sendWith = (headers: Readonly<Record<string, string>>): Promise<Answered> => {
-        const message = { ...post, path, body, headers, signal };
+        const message = { ...postDefaults, path, body, headers, signal };
         return this.#sender.send(message, { idempotent, timeoutMs: deadline - this.clock.now() });
       };
       return name === 'authenticate'
         ? sendWith({})
-        : this.#loggedIn(sendWith, { signal, deadline });
+        : this.#sendAuthenticated(sendWith, { signal, deadline });
     };
-    let answer = await send(rpc.gatewayPaths[0] ?? '');
+    let response = await send(rpc.gatewayPaths[0] ?? '');
     // etcd 3.4 serves this call at a different path.
-    if (name === 'hashKv' && isUnknownPath(answer)) answer = await send('/v3/maintenance/hash');
-    if (answer.status === 429) {
+    if (name === 'hashKv' && isUnknownPath(response)) response = await send('/v3/maintenance/hash');
+    if (response.status === 429) {
       // The gateway knows only the size of the JSON, and its limit applies to the encoded message.
       const size = (): string => String(rpc.request.encode(request).length);
-      answer = { ...answer, body: answer.body.replace(/(?<=larger than max \()\d+/, size) };
+      response = { ...response, body: response.body.replace(/(?<=larger than max \()\d+/, size) };
     }
-    if (answer.status !== 200) throw refusalOf(answer, idempotent);
-    return { ...messageOf(rpc, answer, idempotent), endpoint: answer.endpoint };
+    if (response.status !== 200) throw toCallError(response, idempotent);
+    return { ...decodeResponse(rpc, response, idempotent), endpoint: response.endpoint };
   }
 
   /** Opens a stream on one endpoint and yields its messages until it ends. Throws the same errors as `call`. */
@@ -126,23 +126,29 @@ export class Etcd3Caller {
     request: RequestOf<Name>,
     signal?: AbortSignal,
   ): AsyncGenerator<ResponseOf<Name>, void, undefined> {
-    const rpc = rpcOf(name);
+    const rpc = lookUpRpc(name);
     const [path = ''] = rpc.gatewayPaths;
     const body = writeJson(rpc.request, request);
     const token = await this.#login?.token(signal);
     // Do not require a leader for a snapshot, which is needed most when there is none.
-    const leader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
-    const headers = { ...leader, ...authorization(token) };
-    const opened = await this.#connections.open(endpoint, { ...post, path, body, headers, signal });
-    if (!opened.ok) throw noAnswer(endpoint, path, opened.failure.error);
+    const requireLeaderHeader = name === 'snapshot' ? {} : { 'Grpc-Metadata-hasleader': 'true' };
+    const headers = { ...requireLeaderHeader, ...authorizationHeader(token) };
+    const opened = await this.#connections.open(endpoint, {
+      ...postDefaults,
+      path,
+      body,
+      headers,
+      signal,
+    });
+    if (!opened.ok) throw noResponseError(endpoint, path, opened.failure.error);
     const { response, done, endedBy } = opened;
     try {
-      if (response.statusCode !== 200) throw await streamRefusal(response, endpoint);
-      for await (const line of linesOf(response)) yield resultOf(rpc, line, endpoint);
+      if (response.statusCode !== 200) throw await readStreamError(response, endpoint);
+      for await (const line of readLines(response)) yield decodeStreamLine(rpc, line, endpoint);
     } catch (error) {
       signal?.throwIfAborted();
       if (error instanceof Etcd3ApiError || error instanceof ClientError) throw error;
-      throw noAnswer(endpoint, path, endedBy() ?? error);
+      throw noResponseError(endpoint, path, endedBy() ?? error);
     } finally {
       done();
       response.destroy();
@@ -158,29 +164,29 @@ export class Etcd3Caller {
   /** Whether the endpoint sends any response within `timeoutMs`. */
   async isAnswering(endpoint: string, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
     const [path = ''] = rpcs.status.gatewayPaths;
-    const request = { ...post, path, body: '{}', timeoutMs, signal };
+    const request = { ...postDefaults, path, body: '{}', timeoutMs, signal };
     return (await this.#connections.exchange(endpoint, request)).ok;
   }
 
   /** Closes the client. Requests in flight and later requests fail. */
   close(): void {
     this.#isClosed = true;
-    for (const end of this.#works) end.abort(closedError());
-    this.#works.clear();
+    for (const controller of this.#tasks) controller.abort(closedError());
+    this.#tasks.clear();
     this.#sender.close();
   }
 
-  async #loggedIn(
+  async #sendAuthenticated(
     sendWith: (headers: Readonly<Record<string, string>>) => Promise<Answered>,
     { signal, deadline }: { readonly signal: AbortSignal | undefined; readonly deadline: number },
   ): Promise<Answered> {
     const login = this.#login;
     if (login === undefined) return sendWith({});
     const token = await login.token(signal, deadline - this.clock.now());
-    const answer = await sendWith(authorization(token));
-    if (!isTokenRefused(answer)) return answer;
+    const response = await sendWith(authorizationHeader(token));
+    if (!isTokenRejected(response)) return response;
     login.renew(token);
-    return sendWith(authorization(await login.token(signal, deadline - this.clock.now())));
+    return sendWith(authorizationHeader(await login.token(signal, deadline - this.clock.now())));
   }
 
   async #authenticate(name: string, password: string): Promise<string | undefined> {
@@ -198,26 +204,26 @@ export class Etcd3Caller {
  * Matches an escaped raw byte (invalid UTF-8) in a text field, which the server's JSON decoder
  * would turn into U+FFFD.
  */
-const lostBytes = /(?<!\\)(?:\\\\)*\\udc[89a-f]/;
+const rawBytePattern = /(?<!\\)(?:\\\\)*\\udc[89a-f]/;
 
-const post = { method: 'POST', contentType: 'application/json' } as const;
+const postDefaults = { method: 'POST', contentType: 'application/json' } as const;
 
-function rpcOf<Name extends RpcName>(name: Name): Rpc<object, ResponseOf<Name>> {
+function lookUpRpc<Name extends RpcName>(name: Name): Rpc<object, ResponseOf<Name>> {
   return rpcs[name] as unknown as Rpc<object, ResponseOf<Name>>;
 }
 
-function authorization(token: string | undefined): Readonly<Record<string, string>> {
+function authorizationHeader(token: string | undefined): Readonly<Record<string, string>> {
   return token === undefined ? {} : { Authorization: token };
 }
 
 /** A request whose token was rejected was not executed, so it can be sent again. */
-function isTokenRefused({ status, body }: Answered): boolean {
+function isTokenRejected({ status, body }: Answered): boolean {
   if (status !== 400 && status !== 401) return false;
   const message = parseJson(body)?.['message'];
-  return tokenRefusals.some((one) => one === message);
+  return tokenRefusals.some((rejection) => rejection === message);
 }
 
-function messageOf<T extends object>(
+function decodeResponse<T extends object>(
   rpc: Rpc<object, T>,
   { body, endpoint }: Answered,
   isRead: boolean,
@@ -225,12 +231,12 @@ function messageOf<T extends object>(
   try {
     return rpc.streams === 'none'
       ? readJson(rpc.response, body)
-      : resultOf(rpc, body.split('\n')[0] ?? '', endpoint);
+      : decodeStreamLine(rpc, body.split('\n')[0] ?? '', endpoint);
   } catch (error) {
     if (error instanceof Etcd3ApiError) throw error;
-    const said = `${endpoint} sent a response that is not an etcd response: ${body.slice(0, 200)}`;
+    const message = `${endpoint} sent a response that is not an etcd response: ${body.slice(0, 200)}`;
     const code = isRead ? 'E_BAD_ANSWER' : 'E_UNKNOWN_OUTCOME';
-    throw new ClientError(code, said, { cause: error, details: { endpoint } });
+    throw new ClientError(code, message, { cause: error, details: { endpoint } });
   }
 }
 
@@ -238,10 +244,14 @@ function closedError(): Error {
   return new Error('the client is closed');
 }
 
-function resultOf<T extends object>(rpc: Rpc<object, T>, line: string, endpoint: string): T {
-  const read = readJsonResult(rpc.response, line);
-  if ('result' in read) return read.result;
-  throw new Etcd3ApiError(read.failure.code, read.failure.message, endpoint);
+function decodeStreamLine<T extends object>(
+  rpc: Rpc<object, T>,
+  line: string,
+  endpoint: string,
+): T {
+  const parsed = readJsonResult(rpc.response, line);
+  if ('result' in parsed) return parsed.result;
+  throw new Etcd3ApiError(parsed.failure.code, parsed.failure.message, endpoint);
 }
 
 /**
@@ -249,49 +259,49 @@ function resultOf<T extends object>(rpc: Rpc<object, T>, line: string, endpoint:
  * log. The write may still be applied if the server gave up waiting (408, or 499 since etcd 3.6) or
  * failed (grpc-gateway, HTTPStatusFromCode).
  */
-function refusalOf({ status, body, endpoint }: Answered, isRead: boolean): Error {
+function toCallError({ status, body, endpoint }: Answered, isRead: boolean): Error {
   const json = parseJson(body);
   const message = json?.['message'] ?? json?.['error'];
-  const words = typeof message === 'string' ? message : `${status}: ${body.trim().slice(0, 200)}`;
-  const code = typeof json?.['code'] === 'number' ? json['code'] : codeOf(status);
-  const isJudged = status >= 400 && status < 500 && status !== 408 && status !== 499;
-  if (isRead || isJudged || message === failures.notForLearners.message)
-    return new Etcd3ApiError(code, words, endpoint);
-  return unknownOutcome(endpoint, code, words);
+  const text = typeof message === 'string' ? message : `${status}: ${body.trim().slice(0, 200)}`;
+  const code = typeof json?.['code'] === 'number' ? json['code'] : fallbackGrpcCode(status);
+  const isDefiniteRejection = status >= 400 && status < 500 && status !== 408 && status !== 499;
+  if (isRead || isDefiniteRejection || message === failures.notForLearners.message)
+    return new Etcd3ApiError(code, text, endpoint);
+  return unknownOutcome(endpoint, code, text);
 }
 
 /**
  * The gRPC code for a response that does not come from etcd. An unknown path maps to Unimplemented,
  * and anything else to Unknown.
  */
-function codeOf(status: number): number {
+function fallbackGrpcCode(status: number): number {
   return status === 404 ? 12 : 2;
 }
 
-async function streamRefusal(response: AnswerStream, endpoint: string): Promise<Error> {
+async function readStreamError(response: AnswerStream, endpoint: string): Promise<Error> {
   let body = '';
-  for await (const piece of response.setEncoding('utf8')) body += String(piece);
+  for await (const chunk of response.setEncoding('utf8')) body += String(chunk);
   const { statusCode: status = 0, headers } = response;
-  return refusalOf({ status, headers, body, endpoint }, true);
+  return toCallError({ status, headers, body, endpoint }, true);
 }
 
-async function* linesOf(response: AnswerStream): AsyncGenerator<string, void, undefined> {
+async function* readLines(response: AnswerStream): AsyncGenerator<string, void, undefined> {
   // A message can span many chunks, so collect its parts and join them only once.
-  let begun: string[] = [];
-  for await (const piece of response.setEncoding('utf8') as AsyncIterable<string>) {
-    const [first = '', ...more] = piece.split('\n');
-    begun.push(first);
-    for (const next of more) {
-      yield begun.join('');
-      begun = [next];
+  let lineParts: string[] = [];
+  for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {
+    const [first = '', ...otherLines] = chunk.split('\n');
+    lineParts.push(first);
+    for (const lineStart of otherLines) {
+      yield lineParts.join('');
+      lineParts = [lineStart];
     }
   }
-  const rest = begun.join('');
+  const rest = lineParts.join('');
   if (rest !== '') yield rest;
 }
 
-function noAnswer(endpoint: string, path: string, cause: unknown): ClientError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+function noResponseError(endpoint: string, path: string, cause: unknown): ClientError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
   const details = { endpoint };
-  return new ClientError('E_NO_ENDPOINT', `${path} at ${endpoint}: ${why}`, { cause, details });
+  return new ClientError('E_NO_ENDPOINT', `${path} at ${endpoint}: ${reason}`, { cause, details });
 }

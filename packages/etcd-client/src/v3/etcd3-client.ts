@@ -31,7 +31,7 @@ export type ListOptions = ReadOptions & {
 };
 
 /** A result plus the store revision (for a write, the revision that it created) and the endpoint that responded. */
-export type Answered<Facts> = Facts & { readonly revision: number; readonly endpoint: string };
+export type Answered<Result> = Result & { readonly revision: number; readonly endpoint: string };
 
 export type Listed = {
   readonly kvs: readonly KeyValue[];
@@ -65,13 +65,13 @@ export class Etcd3Client implements AsyncDisposable {
 
   /** Lists the keys in a range, sorted. */
   async list(range: Range, options: ListOptions = {}): Promise<Answered<Listed>> {
-    const { revision, serializable, limit, sortBy = 'key', ...call } = options;
+    const { revision, serializable, limit, sortBy = 'key', ...callOptions } = options;
     const sortTarget = sortTargets.indexOf(sortBy);
     // Without a sort order, etcd applies the limit before it sorts.
     const sortOrder = sortTarget === 0 ? 0 : ascending;
     const request = { ...rangeOf(range), revision, serializable, limit, sortTarget, sortOrder };
-    const answer = await this.#caller.call('range', request, call);
-    return answered(answer, { kvs: answer.kvs.map(keyValueOf), count: answer.count });
+    const response = await this.#caller.call('range', request, callOptions);
+    return withMetadata(response, { kvs: response.kvs.map(keyValueOf), count: response.count });
   }
 
   /** Without `lease`, the key is permanent, even if it had a lease before. */
@@ -80,21 +80,25 @@ export class Etcd3Client implements AsyncDisposable {
     value: Bytes,
     options: ChangeOptions & { readonly lease?: bigint } = {},
   ): Promise<Answered<{ readonly previous: KeyValue | undefined }>> {
-    const { lease, previous: prevKv, ...call } = options;
+    const { lease, previous: prevKv, ...callOptions } = options;
     const request = { key: bytesOf(key), value: bytesOf(value), lease, prevKv };
-    const answer = await this.#caller.call('put', request, call);
-    return answered(answer, { previous: optionalKeyValue(answer.prevKv) });
+    const response = await this.#caller.call('put', request, callOptions);
+    return withMetadata(response, { previous: optionalKeyValue(response.prevKv) });
   }
 
   async delete(
     range: Range,
     options: ChangeOptions = {},
   ): Promise<Answered<{ readonly deleted: number; readonly previous: readonly KeyValue[] }>> {
-    const { previous: prevKv, ...call } = options;
-    const answer = await this.#caller.call('deleteRange', { ...rangeOf(range), prevKv }, call);
-    return answered(answer, {
-      deleted: answer.deleted,
-      previous: answer.prevKvs.map(keyValueOf),
+    const { previous: prevKv, ...callOptions } = options;
+    const response = await this.#caller.call(
+      'deleteRange',
+      { ...rangeOf(range), prevKv },
+      callOptions,
+    );
+    return withMetadata(response, {
+      deleted: response.deleted,
+      previous: response.prevKvs.map(keyValueOf),
     });
   }
 
@@ -107,9 +111,9 @@ export class Etcd3Client implements AsyncDisposable {
   > {
     const repeats = changesNothing(transaction);
     const request = txnRequestOf(transaction);
-    const answer = await this.#caller.call('txn', request, { ...options, repeats });
-    const { succeeded, responses } = answer;
-    return answered(answer, { succeeded, results: responses.map(resultOf) });
+    const response = await this.#caller.call('txn', request, { ...options, repeats });
+    const { succeeded, responses } = response;
+    return withMetadata(response, { succeeded, results: responses.map(resultOf) });
   }
 
   /** Yields every change in a range exactly once and in order, starting now or at a given revision. */
@@ -132,13 +136,13 @@ export class Etcd3Client implements AsyncDisposable {
   ): Promise<Lock> {
     const { ttlSeconds = 10, signal } = options;
     const lease = await this.lease(ttlSeconds, options);
-    const waiting = signal === undefined ? lease.lost : AbortSignal.any([signal, lease.lost]);
+    const waitSignal = signal === undefined ? lease.lost : AbortSignal.any([signal, lease.lost]);
     try {
-      const { key } = await queueUp(this.#caller, { name, lease }, waiting);
-      waiting.throwIfAborted();
+      const { key } = await queueUp(this.#caller, { name, lease }, waitSignal);
+      waitSignal.throwIfAborted();
       const release = (): Promise<void> => lease.revoke();
-      const text = Buffer.from(key, 'latin1').toString();
-      return { key: text, lease, lost: lease.lost, release, [Symbol.asyncDispose]: release };
+      const keyText = Buffer.from(key, 'latin1').toString();
+      return { key: keyText, lease, lost: lease.lost, release, [Symbol.asyncDispose]: release };
     } catch (error) {
       await lease.revoke().catch(() => undefined);
       throw error;
@@ -173,9 +177,9 @@ export class Etcd3Client implements AsyncDisposable {
 const ascending = 1;
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'];
 
-function answered<Facts extends object>(
+function withMetadata<Result extends object>(
   { header, endpoint }: AnswerOf<'range' | 'put' | 'deleteRange' | 'txn'>,
-  facts: Facts,
-): Answered<Facts> {
-  return { ...facts, revision: header?.revision ?? 0, endpoint };
+  result: Result,
+): Answered<Result> {
+  return { ...result, revision: header?.revision ?? 0, endpoint };
 }

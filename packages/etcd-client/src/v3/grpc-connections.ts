@@ -35,7 +35,7 @@ const metadataPrefix = 'grpc-metadata-';
  * HTTP/2 error codes (RFC 9113, section 7). REFUSED_STREAM means that the request was not
  * processed, and CANCEL that the response is no longer needed.
  */
-const [refused, cancelled] = [7, 8];
+const [refusedStreamCode, cancelCode] = [7, 8];
 
 export class GrpcConnections implements Exchange {
   readonly #options: ConnectionOptions;
@@ -43,7 +43,7 @@ export class GrpcConnections implements Exchange {
   readonly #http: Connections;
   readonly #sessions = new Map<string, Promise<Session>>();
   /** The number of calls in flight on each session. */
-  readonly #open = new WeakMap<ClientHttp2Session, number>();
+  readonly #activeCalls = new WeakMap<ClientHttp2Session, number>();
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -51,15 +51,15 @@ export class GrpcConnections implements Exchange {
   }
 
   async exchange(endpoint: string, request: HttpRequest): Promise<HttpResult> {
-    const rpc = rpcAt(endpoint, request);
-    const session = rpc && (await this.#sessionOf(endpoint));
+    const rpc = findRpc(endpoint, request);
+    const session = rpc && (await this.#getSession(endpoint));
     if (rpc === undefined || session === 'no http2') return this.#http.exchange(endpoint, request);
-    const opened = await this.#ask(endpoint, request, rpc, session);
+    const opened = await this.#startCall(endpoint, request, rpc, session);
     if (!opened.ok) return opened;
     const { response, done, endedBy } = opened;
     try {
       let body = '';
-      for await (const piece of response.setEncoding('utf8')) body += String(piece);
+      for await (const chunk of response.setEncoding('utf8')) body += String(chunk);
       // The status of a unary call is known only after its body has been read.
       const { statusCode = 0, headers } = response;
       return { ok: true, answer: { status: statusCode, headers, body } };
@@ -71,23 +71,23 @@ export class GrpcConnections implements Exchange {
   }
 
   async open(endpoint: string, request: HttpRequest): Promise<OpenResult> {
-    const rpc = rpcAt(endpoint, request);
-    const session = rpc && (await this.#sessionOf(endpoint));
+    const rpc = findRpc(endpoint, request);
+    const session = rpc && (await this.#getSession(endpoint));
     if (rpc === undefined || session === 'no http2') return this.#http.open(endpoint, request);
-    return this.#ask(endpoint, request, rpc, session);
+    return this.#startCall(endpoint, request, rpc, session);
   }
 
   close(): void {
     this.#http.close();
     for (const session of this.#sessions.values()) {
-      void session.then((one) => {
-        if (typeof one === 'object' && 'destroy' in one) one.destroy();
+      void session.then((resolved) => {
+        if (typeof resolved === 'object' && 'destroy' in resolved) resolved.destroy();
       });
     }
     this.#sessions.clear();
   }
 
-  #ask(
+  #startCall(
     endpoint: string,
     request: HttpRequest,
     rpc: AnyRpc,
@@ -105,36 +105,40 @@ export class GrpcConnections implements Exchange {
     if (session.closed || session.destroyed) {
       return Promise.resolve(fail('not-sent', new Error('the connection was closed')));
     }
-    let ended: Error | undefined;
+    let abortReason: Error | undefined;
     const stream = session.request({
       ':method': 'POST',
       ':path': rpc.path,
       'content-type': 'application/grpc',
       te: 'trailers',
-      ...metadataOf(request),
+      ...toGrpcMetadata(request),
     });
-    this.#keepAwake(session, stream);
-    const end = (reason: unknown): void => {
-      ended = reason instanceof Error ? reason : new Error(String(reason));
-      stream.close(cancelled);
-      stream.destroy(ended);
+    this.#refWhileActive(session, stream);
+    const abort = (reason: unknown): void => {
+      abortReason = reason instanceof Error ? reason : new Error(String(reason));
+      stream.close(cancelCode);
+      stream.destroy(abortReason);
     };
-    const onAbort = (): void => end(signal?.reason);
+    const onAbort = (): void => abort(signal?.reason);
     signal?.addEventListener('abort', onAbort, { once: true });
-    const over = (): void => end(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`));
-    const timer = timeoutMs === undefined ? undefined : systemClock.setTimer(timeoutMs, over);
+    const onTimeout = (): void =>
+      abort(new Error(`no response within ${Math.round(timeoutMs ?? 0)} ms`));
+    const timer = timeoutMs === undefined ? undefined : systemClock.setTimer(timeoutMs, onTimeout);
     const done = (): void => {
       timer?.cancel();
       signal?.removeEventListener('abort', onAbort);
-      stream.close(cancelled);
+      stream.close(cancelCode);
     };
-    const answered = answerOf(stream, rpc);
+    const pendingResponse = toGatewayResponse(stream, rpc);
     stream.end(framed(rpc.request.encode(readJson(rpc.request, request.body ?? ''))));
-    return answered.then(
-      (response) => ({ ok: true, response, done, endedBy: () => ended }),
+    return pendingResponse.then(
+      (response) => ({ ok: true, response, done, endedBy: () => abortReason }),
       (error: unknown) => {
         done();
-        return fail(stream.rstCode === refused ? 'not-sent' : 'unknown', ended ?? (error as Error));
+        return fail(
+          stream.rstCode === refusedStreamCode ? 'not-sent' : 'unknown',
+          abortReason ?? (error as Error),
+        );
       },
     );
   }
@@ -143,28 +147,29 @@ export class GrpcConnections implements Exchange {
    * References the session only while it has calls in flight, so that an idle connection does not
    * keep the process alive.
    */
-  #keepAwake(session: ClientHttp2Session, stream: ClientHttp2Stream): void {
-    const count = (change: number): void => {
-      const open = (this.#open.get(session) ?? 0) + change;
-      this.#open.set(session, open);
-      if (open === 0 && !session.destroyed) session.unref();
+  #refWhileActive(session: ClientHttp2Session, stream: ClientHttp2Stream): void {
+    const adjustCount = (delta: number): void => {
+      const activeCount = (this.#activeCalls.get(session) ?? 0) + delta;
+      this.#activeCalls.set(session, activeCount);
+      if (activeCount === 0 && !session.destroyed) session.unref();
     };
     session.ref();
-    count(1);
-    stream.once('close', () => count(-1));
+    adjustCount(1);
+    stream.once('close', () => adjustCount(-1));
   }
 
-  #sessionOf(endpoint: string): Promise<Session> {
-    const known = this.#sessions.get(endpoint);
-    if (known !== undefined) return known;
+  #getSession(endpoint: string): Promise<Session> {
+    const existing = this.#sessions.get(endpoint);
+    if (existing !== undefined) return existing;
     const session = this.#connect(endpoint);
     const forget = (): void => {
       if (this.#sessions.get(endpoint) === session) this.#sessions.delete(endpoint);
     };
     this.#sessions.set(endpoint, session);
-    void session.then((one) => {
-      if (one instanceof Error) forget();
-      else if (one !== 'no http2') for (const event of ['close', 'goaway']) one.once(event, forget);
+    void session.then((resolved) => {
+      if (resolved instanceof Error) forget();
+      else if (resolved !== 'no http2')
+        for (const event of ['close', 'goaway']) resolved.once(event, forget);
     });
     return session;
   }
@@ -185,13 +190,13 @@ export class GrpcConnections implements Exchange {
         ciphers,
         ...serverIdentity(name, this.#options.takesAnyCertificate),
       });
-      const late = systemClock.setTimer(dialTimeoutMs, () => {
+      const dialTimer = systemClock.setTimer(dialTimeoutMs, () => {
         socket.destroy(new Error('dial timed out'));
       });
-      socket.once('close', () => late.cancel());
+      socket.once('close', () => dialTimer.cancel());
       socket.on('error', resolve);
       socket.once('secureConnect', () => {
-        late.cancel();
+        dialTimer.cancel();
         this.#options.onConnect?.(endpoint);
         if (socket.alpnProtocol !== 'h2') {
           socket.destroy();
@@ -211,37 +216,37 @@ export class GrpcConnections implements Exchange {
 }
 
 /** Returns the RPC that a gateway request stands for, or undefined if the request must be sent as plain HTTP. */
-function rpcAt(endpoint: string, { method, path }: HttpRequest): AnyRpc | undefined {
+function findRpc(endpoint: string, { method, path }: HttpRequest): AnyRpc | undefined {
   const name = method === 'POST' ? rpcOfGatewayPath.get(path) : undefined;
   if (name === undefined || !URL.canParse(endpoint)) return undefined;
   return endpoint.startsWith('https:') ? rpcs[name] : undefined;
 }
 
-function metadataOf({ headers = {} }: HttpRequest): Record<string, string> {
-  const named = Object.entries(headers).map(([name, value]) => {
+function toGrpcMetadata({ headers = {} }: HttpRequest): Record<string, string> {
+  const entries = Object.entries(headers).map(([name, value]) => {
     return [name.toLowerCase().replace(metadataPrefix, ''), value] as const;
   });
-  return Object.fromEntries(named);
+  return Object.fromEntries(entries);
 }
 
-type Answer = Extract<OpenResult, { ok: true }>['response'];
+type GatewayResponse = Extract<OpenResult, { ok: true }>['response'];
 
 /**
  * Converts a gRPC response into the response that the gateway would send. The status of a unary
  * call is final only after the body has been read, whereas a stream has its status immediately.
  * Rejects if the stream closes before any response.
  */
-function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
+function toGatewayResponse(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<GatewayResponse> {
   return new Promise((resolve, reject) => {
     let failure: Failure | undefined;
-    let isJudged = false;
-    const judge = (headers: IncomingHttpHeaders): void => {
+    let hasStatus = false;
+    const recordStatus = (headers: IncomingHttpHeaders): void => {
       const status = headers['grpc-status'];
       if (status === undefined) return;
-      isJudged = true;
-      if (status !== '0') failure = { code: Number(status), message: messageOf(headers) };
+      hasStatus = true;
+      if (status !== '0') failure = { code: Number(status), message: decodeGrpcMessage(headers) };
     };
-    stream.on('trailers', judge);
+    stream.on('trailers', recordStatus);
     stream.on('error', reject);
     const closed = new Promise<void>((close) => void stream.once('close', close));
     void closed.then(() => reject(new Error('the connection was closed without a response')));
@@ -251,16 +256,19 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
         resolve(Object.assign(stream, { statusCode: headers[':status'] ?? 0, headers }));
         return;
       }
-      judge(headers);
-      const answer: Answer = Object.assign(Readable.from(body(), { objectMode: false }), {
-        statusCode: failure === undefined ? 200 : httpStatusOf(failure.code).status,
-        headers,
-      });
+      recordStatus(headers);
+      const response: GatewayResponse = Object.assign(
+        Readable.from(body(), { objectMode: false }),
+        {
+          statusCode: failure === undefined ? 200 : httpStatusOf(failure.code).status,
+          headers,
+        },
+      );
       async function* body(): AsyncGenerator<string, void, undefined> {
         let count = 0;
         const messages = new Messages();
-        for await (const piece of stream as AsyncIterable<Buffer>) {
-          for (const message of messages.read(piece)) {
+        for await (const chunk of stream as AsyncIterable<Buffer>) {
+          for (const message of messages.read(chunk)) {
             const decoded = rpc.response.decode(message);
             yield rpc.streams === 'none'
               ? writeJson(rpc.response, decoded)
@@ -268,19 +276,19 @@ function answerOf(stream: ClientHttp2Stream, rpc: AnyRpc): Promise<Answer> {
             count += 1;
           }
         }
-        if (!isJudged) await closed;
-        if (!isJudged) throw new Error('the connection was closed in the middle of a response');
+        if (!hasStatus) await closed;
+        if (!hasStatus) throw new Error('the connection was closed in the middle of a response');
         if (failure === undefined) return;
-        if (count === 0) answer.statusCode = httpStatusOf(failure.code).status;
+        if (count === 0) response.statusCode = httpStatusOf(failure.code).status;
         yield count === 0 ? writeJsonFailure(failure) : writeJsonStreamFailure(failure);
       }
-      resolve(answer);
+      resolve(response);
     });
   });
 }
 
 /** gRPC percent-encodes non-ASCII bytes in the status message. */
-function messageOf({ 'grpc-message': message = '' }: IncomingHttpHeaders): string {
+function decodeGrpcMessage({ 'grpc-message': message = '' }: IncomingHttpHeaders): string {
   const text = String(message);
   try {
     return decodeURIComponent(text);

@@ -10,7 +10,7 @@ export class Lease implements AsyncDisposable {
   readonly #caller: Etcd3Caller;
   readonly #lost = new AbortController();
   readonly #renewals: Work;
-  #isGivenBack = false;
+  #isRevokeRequested = false;
   #isRevoked = false;
 
   private constructor(caller: Etcd3Caller, id: bigint, ttl: number, grantedAt: number) {
@@ -18,7 +18,7 @@ export class Lease implements AsyncDisposable {
     this.id = id;
     this.ttl = ttl;
     this.#renewals = caller.begin();
-    this.#keep(grantedAt).catch((error: unknown) => this.#lost.abort(error));
+    this.#keepAlive(grantedAt).catch((error: unknown) => this.#lost.abort(error));
   }
 
   static async grant(
@@ -26,12 +26,12 @@ export class Lease implements AsyncDisposable {
     ttlSeconds: number,
     signal?: AbortSignal,
   ): Promise<Lease> {
-    const before = caller.clock.now();
+    const sentAt = caller.clock.now();
     // A retry is safe, because a duplicate lease that nobody knows about guards nothing and expires
     // on its own.
-    const limits = { signal, repeats: true };
-    const { id, ttl } = await caller.call('leaseGrant', { ttl: ttlSeconds }, limits);
-    return new Lease(caller, id, ttl, before);
+    const callOptions = { signal, repeats: true };
+    const { id, ttl } = await caller.call('leaseGrant', { ttl: ttlSeconds }, callOptions);
+    return new Lease(caller, id, ttl, sentAt);
   }
 
   /**
@@ -46,7 +46,7 @@ export class Lease implements AsyncDisposable {
   /** Revokes the lease, which deletes its keys. Succeeds if the lease has already ended. */
   async revoke(): Promise<void> {
     if (this.#isRevoked) return;
-    this.#isGivenBack = true;
+    this.#isRevokeRequested = true;
     this.#renewals[Symbol.dispose]();
     try {
       await this.#caller.call('leaseRevoke', { id: this.id }, { repeats: true });
@@ -61,7 +61,7 @@ export class Lease implements AsyncDisposable {
   }
 
   /** `renewedAt` is the time just before the last successful grant or renewal was sent. */
-  async #keep(renewedAt: number): Promise<void> {
+  async #keepAlive(renewedAt: number): Promise<void> {
     const { clock } = this.#caller;
     using renewals = this.#renewals;
     const { signal } = renewals;
@@ -69,16 +69,16 @@ export class Lease implements AsyncDisposable {
     try {
       for (;;) {
         await clock.sleep(ttlMs / 3, { signal });
-        const before = clock.now();
-        const timeoutMs = renewedAt + ttlMs - before;
+        const sentAt = clock.now();
+        const timeoutMs = renewedAt + ttlMs - sentAt;
         if (timeoutMs <= 0) throw new Error(`the lease was not renewed within ${this.ttl} s`);
-        const limits = { signal, timeoutMs };
-        const { ttl } = await this.#caller.call('leaseKeepAlive', { id: this.id }, limits);
+        const callOptions = { signal, timeoutMs };
+        const { ttl } = await this.#caller.call('leaseKeepAlive', { id: this.id }, callOptions);
         if (ttl === 0) throw new Error(failures.leaseNotFound.message);
-        renewedAt = before;
+        renewedAt = sentAt;
       }
     } catch (error) {
-      if (!this.#isGivenBack) throw error;
+      if (!this.#isRevokeRequested) throw error;
     }
   }
 }

@@ -14,29 +14,29 @@ export async function* listen<Name extends RpcName>(
   request: RequestOf<Name>,
   signal: AbortSignal,
 ): AsyncGenerator<ResponseOf<Name>, void, undefined> {
-  const end = new AbortController();
-  const both = anyOf(end.signal, signal);
-  let hasSpoken = false;
-  const guard = async (): Promise<void> => {
-    while (!both.aborted) {
-      await caller.clock.sleep(silenceMs, { signal: both });
-      if (!hasSpoken && !(await caller.isAnswering(endpoint, silenceMs, both))) {
-        end.abort(new ClientError('E_NO_ENDPOINT', `${endpoint} stopped responding`));
+  const controller = new AbortController();
+  const streamSignal = anyOf(controller.signal, signal);
+  let hasReceived = false;
+  const probeWhenSilent = async (): Promise<void> => {
+    while (!streamSignal.aborted) {
+      await caller.clock.sleep(silenceMs, { signal: streamSignal });
+      if (!hasReceived && !(await caller.isAnswering(endpoint, silenceMs, streamSignal))) {
+        controller.abort(new ClientError('E_NO_ENDPOINT', `${endpoint} stopped responding`));
       }
-      hasSpoken = false;
+      hasReceived = false;
     }
   };
-  guard().catch(() => undefined);
+  probeWhenSilent().catch(() => undefined);
   try {
-    for await (const response of caller.stream(endpoint, name, request, both)) {
-      hasSpoken = true;
+    for await (const response of caller.stream(endpoint, name, request, streamSignal)) {
+      hasReceived = true;
       yield response;
     }
   } finally {
-    end.abort();
+    controller.abort();
   }
 }
 
-export function anyOf(one: AbortSignal, other: AbortSignal | undefined): AbortSignal {
-  return other === undefined ? one : AbortSignal.any([one, other]);
+export function anyOf(first: AbortSignal, second: AbortSignal | undefined): AbortSignal {
+  return second === undefined ? first : AbortSignal.any([first, second]);
 }

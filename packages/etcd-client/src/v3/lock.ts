@@ -6,7 +6,7 @@ import type { Etcd3Caller } from './caller.js';
 import type { Lease } from './lease.js';
 import { waitForChange } from './watch.js';
 
-export type Place = {
+export type QueueEntry = {
   /** The contender's key, with one character per byte. */
   readonly key: string;
   readonly createRevision: number;
@@ -27,32 +27,37 @@ export async function queueUp(
     value = '',
   }: { readonly name: Bytes; readonly lease: Lease; readonly value?: Bytes },
   signal?: AbortSignal,
-): Promise<Place> {
+): Promise<QueueEntry> {
   const prefix = `${bytesOf(name)}/`;
   const range = { key: prefix, rangeEnd: endOfPrefix(prefix) };
   const key = `${prefix}${BigInt.asUintN(64, lease.id).toString(16)}`;
-  const enter = {
+  const enqueueRequest = {
     compare: [{ key, target: 1, createRevision: 0 }],
     success: [{ requestPut: { key, value: bytesOf(value), lease: lease.id } }],
     failure: [{ requestRange: { key } }],
   };
   // A retry is safe, because the transaction writes nothing if the key already exists.
-  const entered = await caller.call('txn', enter, { signal, repeats: true });
-  const mine = entered.responses[0]?.responseRange?.kvs[0];
-  const createRevision = mine?.createRevision ?? entered.header?.revision ?? 0;
+  const enqueued = await caller.call('txn', enqueueRequest, { signal, repeats: true });
+  const existingKey = enqueued.responses[0]?.responseRange?.kvs[0];
+  const createRevision = existingKey?.createRevision ?? enqueued.header?.revision ?? 0;
   // Read this contender's key along with its predecessor. The key vanishes with its lease and
   // anyone can delete it, in which case another contender holds the lock.
-  const upToMine = { ...range, maxCreateRevision: createRevision, ...latestFirst, limit: 2 };
+  const predecessorRequest = {
+    ...range,
+    maxCreateRevision: createRevision,
+    ...latestFirst,
+    limit: 2,
+  };
   for (;;) {
-    const asked = await caller.call('range', upToMine, { signal });
-    const [own, next] = asked.kvs;
-    if (own?.key !== key) {
+    const response = await caller.call('range', predecessorRequest, { signal });
+    const [newest, predecessor] = response.kvs;
+    if (newest?.key !== key) {
       throw new Error(
         `${Buffer.from(key, 'latin1').toString()} was deleted while waiting for the lock`,
       );
     }
-    if (next === undefined) return { key, createRevision };
-    const startRevision = (asked.header?.revision ?? 0) + 1;
-    await waitForChange(caller, { key: next.key, startRevision, filters: [0] }, signal);
+    if (predecessor === undefined) return { key, createRevision };
+    const startRevision = (response.header?.revision ?? 0) + 1;
+    await waitForChange(caller, { key: predecessor.key, startRevision, filters: [0] }, signal);
   }
 }

@@ -5,47 +5,47 @@ import type { Clock } from '@corral/kit';
 import { ClientError } from '../errors.js';
 
 /** `token` is undefined if the cluster has auth disabled. */
-type Answer = { readonly token: string | undefined };
+type LoginResult = { readonly token: string | undefined };
 
 export class Login {
   readonly #clock: Clock;
-  readonly #ask: () => Promise<string | undefined>;
-  #asked: Promise<Answer> | undefined;
+  readonly #authenticate: () => Promise<string | undefined>;
+  #pending: Promise<LoginResult> | undefined;
   /** The result of `#pending`, once it has resolved. */
-  #answer: Answer | undefined;
+  #result: LoginResult | undefined;
 
-  constructor(clock: Clock, ask: () => Promise<string | undefined>) {
+  constructor(clock: Clock, authenticate: () => Promise<string | undefined>) {
     this.#clock = clock;
-    this.#ask = ask;
+    this.#authenticate = authenticate;
   }
 
   /** Rejects with `ClientError` E_NO_ENDPOINT on timeout, or with the signal's reason if it aborts. */
   async token(signal?: AbortSignal, timeoutMs = Infinity): Promise<string | undefined> {
-    if (this.#answer !== undefined) return this.#answer.token;
+    if (this.#result !== undefined) return this.#result.token;
     signal?.throwIfAborted();
-    const asked = (this.#asked ??= this.#begin());
-    const limits = { clock: this.#clock, timeoutMs, ...(signal && { signal }) };
+    const pending = (this.#pending ??= this.#logIn());
+    const pollOptions = { clock: this.#clock, timeoutMs, ...(signal && { signal }) };
     try {
-      return (await poll(() => asked, { ...limits, what: 'authentication' })).token;
+      return (await poll(() => pending, { ...pollOptions, what: 'authentication' })).token;
     } catch (error) {
       if (!(error instanceof PollTimeoutError)) throw error;
-      const said = 'the request timed out before authentication completed';
-      throw new ClientError('E_NO_ENDPOINT', said, { cause: error });
+      const message = 'the request timed out before authentication completed';
+      throw new ClientError('E_NO_ENDPOINT', message, { cause: error });
     }
   }
 
   /** Makes the next call log in again, unless `rejectedToken` has already been replaced. */
-  renew(refused = this.#answer?.token): void {
-    if (this.#answer === undefined || this.#answer.token !== refused) return;
-    this.#answer = undefined;
-    this.#asked = undefined;
+  renew(rejectedToken = this.#result?.token): void {
+    if (this.#result === undefined || this.#result.token !== rejectedToken) return;
+    this.#result = undefined;
+    this.#pending = undefined;
   }
 
-  async #begin(): Promise<Answer> {
+  async #logIn(): Promise<LoginResult> {
     try {
-      return (this.#answer = { token: await this.#ask() });
+      return (this.#result = { token: await this.#authenticate() });
     } catch (error) {
-      this.#asked = undefined;
+      this.#pending = undefined;
       throw error;
     }
   }

@@ -37,17 +37,17 @@ export type OperationResult = {
   readonly kvs: readonly KeyValue[];
 };
 
-const signs = ['=', '>', '<', '!='] as const;
-const facts = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
+const operators = ['=', '>', '<', '!='] as const;
+const compareTargets = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
 const kinds = ['get', 'put', 'delete'] as const;
 
 /** Throws a `TypeError` for a malformed condition or operation, because not every caller is type-checked. */
 export function txnRequestOf(transaction: Transaction): RequestOf<'txn'> {
-  demandFields('a transaction', transaction, ['if', 'then', 'else']);
+  validateFields('a transaction', transaction, ['if', 'then', 'else']);
   return {
-    compare: (transaction.if ?? []).map(compareOf),
-    success: (transaction.then ?? []).map(operationOf),
-    failure: (transaction.else ?? []).map(operationOf),
+    compare: (transaction.if ?? []).map(toCompare),
+    success: (transaction.then ?? []).map(toRequestOp),
+    failure: (transaction.else ?? []).map(toRequestOp),
   };
 }
 
@@ -56,9 +56,9 @@ export function changesNothing(transaction: Transaction): boolean {
   return operations.every((operation) => 'get' in operation);
 }
 
-function compareOf(condition: Condition): Sparse<MessageOf<typeof compare>> {
-  demandFields('a condition', condition, ['key', 'is', ...facts], facts);
-  const result = signs.indexOf(condition.is ?? '=');
+function toCompare(condition: Condition): Sparse<MessageOf<typeof compare>> {
+  validateFields('a condition', condition, ['key', 'is', ...compareTargets], compareTargets);
+  const result = operators.indexOf(condition.is ?? '=');
   if (result < 0)
     throw new TypeError(
       `the operator of a condition must be =, !=, < or >, not ${String(condition.is)}`,
@@ -72,8 +72,8 @@ function compareOf(condition: Condition): Sparse<MessageOf<typeof compare>> {
     : { ...common, target: 2, modRevision: condition.modRevision };
 }
 
-function operationOf(operation: Operation): NonNullable<RequestOf<'txn'>['success']>[number] {
-  demandFields('an operation', operation, [...kinds, 'value', 'lease', 'previous'], kinds);
+function toRequestOp(operation: Operation): NonNullable<RequestOf<'txn'>['success']>[number] {
+  validateFields('an operation', operation, [...kinds, 'value', 'lease', 'previous'], kinds);
   if ('get' in operation) return { requestRange: rangeOf(operation.get) };
   const { previous: prevKv } = operation;
   if ('delete' in operation) {
@@ -84,21 +84,21 @@ function operationOf(operation: Operation): NonNullable<RequestOf<'txn'>['succes
 }
 
 /** Throws unless `value` has only allowed fields, and exactly one of those in `oneOf`. */
-function demandFields(
-  what: string,
-  given: object,
-  known: readonly string[],
+function validateFields(
+  label: string,
+  value: object,
+  allowed: readonly string[],
   oneOf: readonly string[] = [],
 ): void {
-  const names = Object.keys(given);
-  const unknown = names.find((name) => !known.includes(name));
+  const names = Object.keys(value);
+  const unknown = names.find((name) => !allowed.includes(name));
   if (unknown !== undefined)
     throw new TypeError(
-      `${what} has the unknown field ${unknown}; valid fields: ${known.join(', ')}`,
+      `${label} has the unknown field ${unknown}; valid fields: ${allowed.join(', ')}`,
     );
   if (oneOf.length === 0 || names.filter((name) => oneOf.includes(name)).length === 1) return;
   throw new TypeError(
-    `${what} must have exactly one of ${oneOf.join(', ')}, but has ${JSON.stringify(names)}`,
+    `${label} must have exactly one of ${oneOf.join(', ')}, but has ${JSON.stringify(names)}`,
   );
 }
 

@@ -26,7 +26,7 @@ export type WatchEvent = {
   readonly previous: KeyValue | undefined;
 };
 
-const unavailable = 14;
+const grpcUnavailable = 14;
 
 /** Yields every change in a range exactly once and in order. Ends when `signal` aborts. */
 export async function* watchRange(
@@ -38,8 +38,8 @@ export async function* watchRange(
   for await (const { events } of watchResponses(caller, request, signal)) {
     for (const { type, kv, prevKv } of events) {
       if (kv === undefined) continue;
-      const before = optionalKeyValue(prevKv);
-      yield { type: type === 1 ? 'delete' : 'put', kv: keyValueOf(kv), previous: before };
+      const previousKeyValue = optionalKeyValue(prevKv);
+      yield { type: type === 1 ? 'delete' : 'put', kv: keyValueOf(kv), previous: previousKeyValue };
     }
   }
 }
@@ -53,54 +53,59 @@ export async function* watchResponses(
   caller: Etcd3Caller,
   request: NonNullable<RequestOf<'watch'>['createRequest']>,
   userSignal?: AbortSignal,
-  onBegin?: (revision: number) => void,
+  onStarted?: (revision: number) => void,
 ): AsyncGenerator<WatchResponse, void, undefined> {
-  using work = caller.begin();
-  const signal = anyOf(work.signal, userSignal);
-  const isOver = (): boolean => signal.aborted;
+  using task = caller.begin();
+  const signal = anyOf(task.signal, userSignal);
+  const isAborted = (): boolean => signal.aborted;
   let startRevision = request.startRevision ?? 0;
   // A member sends no progress notifications for a watch that starts at a future revision, so start
   // one revision earlier.
-  let lead = startRevision === 0 && request.progressNotify === true ? 1 : 0;
+  let rewind = startRevision === 0 && request.progressNotify === true ? 1 : 0;
   if (startRevision === 0) {
     const { key, rangeEnd } = request;
     // Use a linearizable read. A lagging member would report an old revision, and past changes
     // would be reported as new.
-    const asked = caller.call('range', { key, rangeEnd, countOnly: true }, { signal });
-    const now = await asked.catch((error: unknown) => {
-      if (!isOver()) throw error;
+    const pendingRead = caller.call('range', { key, rangeEnd, countOnly: true }, { signal });
+    const current = await pendingRead.catch((error: unknown) => {
+      if (!isAborted()) throw error;
     });
-    startRevision = (now?.header?.revision ?? 0) + 1;
+    startRevision = (current?.header?.revision ?? 0) + 1;
   }
-  if (isOver()) return;
-  const first = startRevision;
-  const isWanted = ({ kv }: WatchResponse['events'][number]): boolean =>
-    (kv?.modRevision ?? first) >= first;
-  onBegin?.(first - 1);
-  const pauses = backoff({ firstMs: 10, maxMs: 1_000 });
-  while (!isOver()) {
+  if (isAborted()) return;
+  const firstRevision = startRevision;
+  const isNewEvent = ({ kv }: WatchResponse['events'][number]): boolean =>
+    (kv?.modRevision ?? firstRevision) >= firstRevision;
+  onStarted?.(firstRevision - 1);
+  const retryBackoff = backoff({ firstMs: 10, maxMs: 1_000 });
+  while (!isAborted()) {
     const [endpoint = ''] = caller.endpoints.list();
     // Progress notifications keep a quiet watch from falling behind the compacted revision.
-    const createRequest = { ...request, startRevision: startRevision - lead, progressNotify: true };
-    lead = 0;
+    const createRequest = {
+      ...request,
+      startRevision: startRevision - rewind,
+      progressNotify: true,
+    };
+    rewind = 0;
     try {
       for await (const response of listen(caller, endpoint, 'watch', { createRequest }, signal)) {
-        pauses.reset();
-        if (response.canceled) throw endOf(response, endpoint);
+        retryBackoff.reset();
+        if (response.canceled) throw cancellationError(response, endpoint);
         if (response.created) continue;
-        const last = response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
-        const events = response.events.filter(isWanted);
+        const lastRevision =
+          response.events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
+        const events = response.events.filter(isNewEvent);
         const isProgress = response.events.length === 0 && request.progressNotify === true;
-        startRevision = Math.max(startRevision, last + 1);
+        startRevision = Math.max(startRevision, lastRevision + 1);
         if (events.length > 0 || isProgress) yield { ...response, events };
       }
     } catch (error) {
-      if (isOver()) return;
-      if (!isPassing(error) && !(isOldToken(error) && caller.renewLogin())) throw error;
+      if (isAborted()) return;
+      if (!isTransient(error) && !(isStaleTokenError(error) && caller.renewLogin())) throw error;
     }
-    if (isOver()) return;
+    if (isAborted()) return;
     caller.endpoints.failed(endpoint);
-    await caller.clock.sleep(pauses.next(), { signal }).catch(() => undefined);
+    await caller.clock.sleep(retryBackoff.next(), { signal }).catch(() => undefined);
   }
 }
 
@@ -124,7 +129,7 @@ export async function waitForChange(
   signal?.throwIfAborted();
 }
 
-function endOf(response: WatchResponse, endpoint: string): Etcd3ApiError {
+function cancellationError(response: WatchResponse, endpoint: string): Etcd3ApiError {
   const { compactRevision, cancelReason } = response;
   if (compactRevision === 0 && cancelReason !== '') {
     return new Etcd3ApiError(failures.watchCanceled.code, cancelReason, endpoint);
@@ -133,8 +138,8 @@ function endOf(response: WatchResponse, endpoint: string): Etcd3ApiError {
 }
 
 /** Whether the watch can resume on another member, or on the same one later. */
-function isPassing(error: unknown): boolean {
-  if (error instanceof Etcd3ApiError) return error.status === unavailable;
+function isTransient(error: unknown): boolean {
+  if (error instanceof Etcd3ApiError) return error.status === grpcUnavailable;
   return error instanceof ClientError && error.code === 'E_NO_ENDPOINT';
 }
 
@@ -142,8 +147,9 @@ function isPassing(error: unknown): boolean {
  * Whether the token became invalid during the watch. The message comes from a rejected call or is
  * part of a cancel reason.
  */
-function isOldToken(error: unknown): boolean {
+function isStaleTokenError(error: unknown): boolean {
   return (
-    error instanceof Etcd3ApiError && tokenRefusals.some((words) => error.message.includes(words))
+    error instanceof Etcd3ApiError &&
+    tokenRefusals.some((message) => error.message.includes(message))
   );
 }

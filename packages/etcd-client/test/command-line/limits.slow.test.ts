@@ -7,18 +7,18 @@ import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
-const value = 'standard input is larger than the limit of 32 MiB';
-const line = 'a line of standard input is larger than the limit of 32 MiB';
+const inputTooLarge = 'standard input is larger than the limit of 32 MiB';
+const lineTooLarge = 'a line of standard input is larger than the limit of 32 MiB';
 
 let server: RunningServer;
 beforeAll(async () => (server = await startServer(ourEtcd)));
 afterAll(() => server.stop());
 
 it.each([
-  ['head -c 34000000 /dev/zero', 'put k', value],
-  ['head -c 34000000 /dev/zero', 'txn', line],
-  ['head -c 34000000 /dev/zero', 'watch -i', line],
-  ['head -c 34000000 /dev/zero', 'user add u --interactive=false', line],
+  ['head -c 34000000 /dev/zero', 'put k', inputTooLarge],
+  ['head -c 34000000 /dev/zero', 'txn', lineTooLarge],
+  ['head -c 34000000 /dev/zero', 'watch -i', lineTooLarge],
+  ['head -c 34000000 /dev/zero', 'user add u --interactive=false', lineTooLarge],
   [
     `yes 'put a b' | sed '1s/.*//' | head -n 100010`,
     'txn',

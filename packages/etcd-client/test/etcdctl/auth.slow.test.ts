@@ -13,10 +13,10 @@ describe('the password prompt', () => {
     ['the first of two lines', 'pw\nmore\n', 'pw'],
     ['a line without a newline', 'p w', 'p w'],
     ['empty input', '', ''],
-  ])('reads the password from %s', async (_what, input, password) => {
+  ])('reads the password from %s', async (_label, input, password) => {
     const member = await fakeMember((response) => sendJson(response, 200, { members: [] }));
-    const words = ['--no-sync', 'user', 'add', 'bob'];
-    const child = startEtcdctl(words, { ETCDCTL_ENDPOINTS: member.url, ETCDCTL_API: '2' });
+    const args = ['--no-sync', 'user', 'add', 'bob'];
+    const child = startEtcdctl(args, { ETCDCTL_ENDPOINTS: member.url, ETCDCTL_API: '2' });
     let stdout = '';
     child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString('utf8')));
 
@@ -31,9 +31,13 @@ describe('the password prompt', () => {
 describe('improvements over the original etcdctl', () => {
   let server: RunningServer;
   // On a busy machine, hashing a password exceeds etcdctl's default timeout of two seconds.
-  const patient = ['--timeout', '60s', '--total-timeout', '60s'];
+  const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
   const run = (line: string, environment = {}): Promise<Ran> =>
-    ours([...patient, ...line.split(' ')], { endpoints: server.clientUrl, input: '', environment });
+    ours([...timeoutFlags, ...line.split(' ')], {
+      endpoints: server.clientUrl,
+      input: '',
+      environment,
+    });
 
   beforeAll(async () => {
     server = await startServer(ourEtcd);
@@ -47,10 +51,10 @@ describe('improvements over the original etcdctl', () => {
   it('accepts a comma-separated list of roles, as the etcd 2.3 guide shows', async () => {
     const granted = await run('-u root:r user grant bob --roles a,b,');
     const revoked = await run('-u root:r user revoke bob --roles a,b');
-    const empty = await run('-u root:r user grant bob --roles ,');
+    const withoutRoles = await run('-u root:r user grant bob --roles ,');
 
     expect([granted.stdout, revoked.stdout]).toEqual(['User bob updated\n', 'User bob updated\n']);
-    expect(empty).toEqual({
+    expect(withoutRoles).toEqual({
       stdout: '',
       stderr: 'No roles specified; please use `--roles`\n',
       code: 1,
@@ -62,27 +66,27 @@ describe('improvements over the original etcdctl', () => {
     'member add x http://127.0.0.1:1',
     '-u bob:pw member update 1 http://127.0.0.1:1',
   ])('prints the reason in place of "unexpected status code 401": %s', async (line) => {
-    const ran = await run(line);
+    const result = await run(line);
 
-    expect(ran).toEqual({ stdout: '', stderr: 'Insufficient credentials\n', code: 1 });
+    expect(result).toEqual({ stdout: '', stderr: 'Insufficient credentials\n', code: 1 });
   });
 
   it('redacts passwords in --debug output', async () => {
     const line = '--debug -u root:secret1 user add x:secret2';
 
-    const ran = await run(line);
+    const result = await run(line);
 
-    expect(ran.stderr).toContain('-d "{\\"user\\":\\"x\\",\\"password\\":\\"...\\",');
-    expect(ran.stderr).not.toContain('secret');
+    expect(result.stderr).toContain('-d "{\\"user\\":\\"x\\",\\"password\\":\\"...\\",');
+    expect(result.stderr).not.toContain('secret');
   });
 
   it('reads the user and password from ETCDCTL_USERNAME, as etcdctl 3.4 does', async () => {
     const environment = { ETCDCTL_USERNAME: 'root:r' };
 
-    const ran = await run('user list', environment);
-    const flag = await run('-u bob:pw user list', environment);
+    const result = await run('user list', environment);
+    const withFlag = await run('-u bob:pw user list', environment);
 
-    expect(ran).toEqual({ stdout: 'bob\nroot\n', stderr: '', code: 0 });
-    expect(flag.code).toBe(1);
+    expect(result).toEqual({ stdout: 'bob\nroot\n', stderr: '', code: 0 });
+    expect(withFlag.code).toBe(1);
   });
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { ours } from '../support/etcdctl.js';
 
-const nowhere = 'http://127.0.0.1:1';
+const unreachableUrl = 'http://127.0.0.1:1';
 
 it.each<[readonly string[], readonly string[]]>([
   [
@@ -13,33 +13,33 @@ it.each<[readonly string[], readonly string[]]>([
     ['-backup-wal-dir', '/x', '--data-dir', '-d', '-wal-dir', '/w', '-backup-dir', '/b'],
     ['--data-dir=-d', '--wal-dir=/w', '--backup-dir=/b', '--backup-wal-dir=/x'],
   ],
-])('delegates backup %j to etcd2 without contacting a member', async (words, expected) => {
-  const started: unknown[] = [];
+])('delegates backup %j to etcd2 without contacting a member', async (args, expected) => {
+  const invocations: unknown[] = [];
 
-  const ran = await ours(['backup', ...words], {
-    endpoints: nowhere,
+  const result = await ours(['backup', ...args], {
+    endpoints: unreachableUrl,
     runProgram: (program, options) => {
-      started.push([program, options]);
+      invocations.push([program, options]);
       return Promise.resolve(0);
     },
   });
 
-  expect(started).toEqual([[['etcd2', 'backup', ...expected], {}]]);
-  expect(ran).toEqual({ stdout: '', stderr: '', code: 0 });
+  expect(invocations).toEqual([[['etcd2', 'backup', ...expected], {}]]);
+  expect(result).toEqual({ stdout: '', stderr: '', code: 0 });
 });
 
 it('exits with 1 when etcd2 fails', async () => {
-  const ran = await ours(['backup'], { runProgram: () => Promise.resolve(2) });
+  const result = await ours(['backup'], { runProgram: () => Promise.resolve(2) });
 
-  expect(ran).toEqual({ stdout: '', stderr: '', code: 1 });
+  expect(result).toEqual({ stdout: '', stderr: '', code: 1 });
 });
 
 it('reports that etcd2 is missing', async () => {
-  const ran = await ours(['backup'], {
+  const result = await ours(['backup'], {
     runProgram: () => Promise.reject(new Error('spawn etcd2 ENOENT')),
   });
 
-  expect(ran).toEqual({
+  expect(result).toEqual({
     stdout: '',
     stderr:
       'cannot back up: this requires the program etcd2, which cannot be started: spawn etcd2 ' +

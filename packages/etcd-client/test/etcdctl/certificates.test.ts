@@ -6,57 +6,60 @@ import { describe, expect, it } from 'vitest';
 import { ours } from '../support/etcdctl.js';
 import { fakeCertified } from '../support/fakes.js';
 
-const serve = (wanted: Wanted): ReturnType<typeof fakeCertified> =>
-  fakeCertified(wanted, (_request, response) => {
+const serve = (certificateOptions: Wanted): ReturnType<typeof fakeCertified> =>
+  fakeCertified(certificateOptions, (_request, response) => {
     response.end('{"action":"get","node":{"key":"/a","value":"here"}}');
   });
 
 describe.runIf(opensslFound)('certificate verification', () => {
-  const get = ['--no-sync', 'get', '/a'];
+  const getArgs = ['--no-sync', 'get', '/a'];
 
   it('rejects a SHA-1 server certificate with advice if only its CA is in the CA file', async () => {
     const { url: endpoints, ca } = await serve({ digest: 'sha1' });
 
-    const ran = await ours(['--ca-file', ca, ...get], { endpoints });
+    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
 
-    expect(ran.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
+    expect(result.stderr).toContain('too weak. The certificate is signed with SHA-1 or MD5.');
   });
 
   it('accepts a SHA-1 server certificate that is in the CA file along with its CA', async () => {
     const { url: endpoints, ca, cert } = await serve({ digest: 'sha1' });
     appendFileSync(ca, readFileSync(cert));
 
-    const ran = await ours(['--ca-file', ca, ...get], { endpoints });
+    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
 
-    expect(ran).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
+    expect(result).toEqual({ stdout: 'here\n', stderr: '', code: 0 });
   });
 
   it('rejects a server certificate from an unknown CA with advice', async () => {
     const { url: endpoints } = await serve({});
 
-    const ran = await ours(get, { endpoints });
+    const result = await ours(getArgs, { endpoints });
 
     // OpenSSL's message depends on whether the server also sends its CA certificate.
-    expect(ran.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
+    expect(result.stderr).toMatch(/certificate.*\. Pass its CA certificate with --ca-file/);
   });
 
   it('rejects an expired server certificate and says so', async () => {
     const { url: endpoints, ca } = await serve({ days: 0 });
 
-    const ran = await ours(['--ca-file', ca, ...get], { endpoints });
+    const result = await ours(['--ca-file', ca, ...getArgs], { endpoints });
 
-    expect(ran.stderr).toContain('certificate has expired. The server needs a new certificate');
+    expect(result.stderr).toContain('certificate has expired. The server needs a new certificate');
   });
 
   it('reports a --cert-file that contains no certificate', async () => {
     const { url: endpoints, ca, cert } = await serve({});
     const key = cert.replace(/crt$/, 'key');
 
-    const ran = await ours(['--cert-file', key, '--key-file', key, '--ca-file', ca, ...get], {
-      endpoints,
-    });
+    const result = await ours(
+      ['--cert-file', key, '--key-file', key, '--ca-file', ca, ...getArgs],
+      {
+        endpoints,
+      },
+    );
 
-    expect(ran.stderr).toContain(
+    expect(result.stderr).toContain(
       'tls: failed to use certificate and key: no PEM certificate found',
     );
   });

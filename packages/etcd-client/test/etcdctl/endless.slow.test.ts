@@ -10,33 +10,35 @@ import { installed, ourEtcd, realEtcdctl, startServer } from '../support/servers
 import type { RunningServer } from '../support/servers.js';
 
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
-const print =
+const printScript =
   'echo $ETCD_WATCH_MODIFIED_INDEX $ETCD_WATCH_ACTION $ETCD_WATCH_KEY $ETCD_WATCH_VALUE';
 
 let server: RunningServer | undefined;
-let first = '';
+let firstIndex = '';
 
 beforeAll(async () => {
   server = await startServer(ourEtcd);
   const endpoints = server.clientUrl;
   const { stdout } = await ours(['-o', 'json', 'set', '/before', '1'], { endpoints });
-  first = String((JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex);
+  firstIndex = String(
+    (JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex,
+  );
   const history = ['set /w/a 1', 'mkdir /w/dir', 'set /w/a 2', 'rm /w/a', 'mk /w/b 3'];
   for (const line of history) await ours(line.split(' '), { endpoints });
 });
 afterAll(() => server?.stop());
 
 /** Runs the command and interrupts it once it has printed `lineCount` lines. */
-async function untilLines(
+async function runUntilLines(
   command: string,
-  words: readonly string[],
-  lines: number,
+  args: readonly string[],
+  lineCount: number,
 ): Promise<{
   readonly printed: readonly string[];
   readonly stderr: string;
   readonly end: unknown;
 }> {
-  const child = spawn(command, words, {
+  const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: {
       PATH: process.env['PATH'],
@@ -48,15 +50,15 @@ async function untilLines(
   let [stdout, stderr] = ['', ''];
   child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString('utf8')));
   child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString('utf8')));
-  await poll(() => (stdout.split('\n').length > lines ? true : undefined), {
-    what: `${lines} lines of ${words.join(' ')}`,
+  await poll(() => (stdout.split('\n').length > lineCount ? true : undefined), {
+    what: `${lineCount} lines of ${args.join(' ')}`,
     timeoutMs: 30_000,
     clock: systemClock,
   });
   child.kill('SIGINT');
-  const end = await once(child, 'close');
+  const exit = await once(child, 'close');
   // exec-watch does not wait for its programs, so they print in any order.
-  return { printed: stdout.trim().split('\n').sort(), stderr, end };
+  return { printed: stdout.trim().split('\n').sort(), stderr, end: exit };
 }
 
 describe.runIf(installed(realEtcdctl))('commands that run until SIGINT', () => {
@@ -68,13 +70,13 @@ describe.runIf(installed(realEtcdctl))('commands that run until SIGINT', () => {
     ['exec-watch --after-index=FIRST --recursive /w -- /bin/sh -c PRINT', 4],
     ['exec-watch --after-index=FIRST --recursive /w -- echo a', 4],
     ['cluster-health --forever', 5],
-  ])('match the real etcdctl: %s', async (line, lines) => {
-    const words = line
+  ])('match the real etcdctl: %s', async (line, lineCount) => {
+    const args = line
       .split(' ')
-      .map((word) => word.replace('FIRST', first).replace('PRINT', print));
+      .map((arg) => arg.replace('FIRST', firstIndex).replace('PRINT', printScript));
 
-    const expected = await untilLines(realEtcdctl, words, lines);
-    const actual = await untilLines(process.execPath, [program, ...words], lines);
+    const expected = await runUntilLines(realEtcdctl, args, lineCount);
+    const actual = await runUntilLines(process.execPath, [program, ...args], lineCount);
 
     expect(actual).toEqual(expected);
   });

@@ -9,15 +9,15 @@ import { ours, startEtcdctl } from '../support/etcdctl.js';
 type Change = { readonly action: string; readonly key: string; readonly dir?: boolean };
 
 /** Starts a member that has one change at each index from 5 on. A poll for a later index never completes. */
-async function history(changes: readonly Change[]): Promise<FakeMember> {
+async function memberWithHistory(changes: readonly Change[]): Promise<FakeMember> {
   return fakeMember((response, { path }) => {
-    const at = Number(/waitIndex=(\d+)/.exec(path)?.[1] ?? Number.NaN);
+    const waitIndex = Number(/waitIndex=(\d+)/.exec(path)?.[1] ?? Number.NaN);
     if (path.startsWith('/v2/members')) {
       sendJson(response, 200, { members: [] });
-    } else if (Number.isNaN(at)) {
+    } else if (Number.isNaN(waitIndex)) {
       sendJson(response, 200, { action: 'get', node: { key: '/', dir: true } }, 4);
     } else {
-      const index = Math.max(at, 5);
+      const index = Math.max(waitIndex, 5);
       const change = changes[index - 5];
       if (change === undefined) {
         response.flushHeaders();
@@ -31,27 +31,27 @@ async function history(changes: readonly Change[]): Promise<FakeMember> {
   });
 }
 
-type Started = { readonly words: readonly string[]; readonly variables: unknown };
+type Invocation = { readonly words: readonly string[]; readonly variables: unknown };
 
 /** Runs exec-watch until it has started the program `invocationCount` times, then aborts it. */
 async function execWatch(
   member: FakeMember,
-  words: readonly string[],
-  times: number,
-): Promise<{ started: readonly Started[]; stderr: string; code: number }> {
+  args: readonly string[],
+  invocationCount: number,
+): Promise<{ started: readonly Invocation[]; stderr: string; code: number }> {
   const controller = new AbortController();
-  const started: Started[] = [];
-  const { stderr, code } = await ours(words, {
+  const invocations: Invocation[] = [];
+  const { stderr, code } = await ours(args, {
     endpoints: member.url,
     signal: controller.signal,
     runProgram: (program, { variables, background }) => {
-      started.push({ words: program, variables });
-      if (started.length === times) controller.abort(new Error('interrupted'));
+      invocations.push({ words: program, variables });
+      if (invocations.length === invocationCount) controller.abort(new Error('interrupted'));
       // A background program never exits here, which shows that exec-watch does not wait for it.
       return background === true ? new Promise(() => undefined) : Promise.resolve(0);
     },
   });
-  return { started, stderr, code };
+  return { started: invocations, stderr, code };
 }
 
 const changes: readonly Change[] = [
@@ -62,11 +62,15 @@ const changes: readonly Change[] = [
 
 describe('exec-watch', () => {
   it('starts the program with each change in its environment, and skips directories', async () => {
-    const member = await history(changes);
+    const member = await memberWithHistory(changes);
 
-    const ran = await execWatch(member, ['exec-watch', '--recursive', '/a', '--', 'sh', '-c'], 2);
+    const result = await execWatch(
+      member,
+      ['exec-watch', '--recursive', '/a', '--', 'sh', '-c'],
+      2,
+    );
 
-    expect(ran).toEqual({
+    expect(result).toEqual({
       code: 0,
       stderr: 'Ignored dir /a/dir change\n',
       started: [
@@ -95,22 +99,22 @@ describe('exec-watch', () => {
   });
 
   it('starts at N + 1 with --after-index N', async () => {
-    const member = await history(changes);
+    const member = await memberWithHistory(changes);
 
-    const words = ['exec-watch', '--after-index', '4', '/a', '--', 'x'];
-    const { started } = await execWatch(member, words, 1);
+    const args = ['exec-watch', '--after-index', '4', '/a', '--', 'x'];
+    const { started: invocations } = await execWatch(member, args, 1);
 
-    expect(started).toMatchObject([{ variables: { ETCD_WATCH_MODIFIED_INDEX: '5' } }]);
+    expect(invocations).toMatchObject([{ variables: { ETCD_WATCH_MODIFIED_INDEX: '5' } }]);
   });
 
   it.each([[['exec-watch']], [['exec-watch', '/a']], [['exec-watch', '/a', '--']]])(
     'rejects %j, which lacks a key or a command',
-    async (words) => {
-      const member = await history([]);
+    async (args) => {
+      const member = await memberWithHistory([]);
 
-      const ran = await ours(words, { endpoints: member.url });
+      const result = await ours(args, { endpoints: member.url });
 
-      expect(ran).toEqual({
+      expect(result).toEqual({
         stdout: '',
         stderr: 'Error:  key and command to exec required\n',
         code: 1,
@@ -119,14 +123,14 @@ describe('exec-watch', () => {
   );
 
   it('exits with 1 when the program cannot be started', async () => {
-    const member = await history(changes);
+    const member = await memberWithHistory(changes);
 
-    const ran = await ours(['exec-watch', '/a', '--', 'no-such-program'], {
+    const result = await ours(['exec-watch', '/a', '--', 'no-such-program'], {
       endpoints: member.url,
       runProgram: () => Promise.reject(new Error('spawn no-such-program ENOENT')),
     });
 
-    expect(ran).toEqual({
+    expect(result).toEqual({
       stdout: '',
       stderr: 'exec: "no-such-program": spawn no-such-program ENOENT\n',
       code: 1,
@@ -142,17 +146,17 @@ describe('exec-watch', () => {
       }
     });
 
-    const words = ['exec-watch', '--after-index', '1', '/a', '--', 'x'];
-    const ran = await ours(words, { endpoints: member.url });
+    const args = ['exec-watch', '--after-index', '1', '/a', '--', 'x'];
+    const result = await ours(args, { endpoints: member.url });
 
-    expect([ran.code, ran.stderr]).toEqual([
+    expect([result.code, result.stderr]).toEqual([
       4,
       'Error:  401: The event in requested index is outdated and cleared (gone) [2000]\n',
     ]);
   });
 
   it('shares its output and environment with the program, and exits with 0 on SIGINT', async () => {
-    const member = await history(changes.filter(({ dir }) => dir !== true));
+    const member = await memberWithHistory(changes.filter(({ dir }) => dir !== true));
     const script = 'echo $ETCD_WATCH_ACTION $ETCD_WATCH_MODIFIED_INDEX $ETCD_WATCH_KEY $FROM_US';
     const child = startEtcdctl(
       ['exec-watch', '--after-index', '4', '/a', '--', '/bin/sh', '-c', script],

@@ -10,18 +10,20 @@ import {
 import type { FlagValues } from '../../src/etcdctl/flags.js';
 import { commandHelp, globalHelp } from '../../src/etcdctl/help.js';
 
-function parsed(line: string): unknown {
+function parseOrError(line: string): unknown {
   try {
     const { global, command, flags, words } = parseCommandLine(line.split(' ').filter(Boolean));
-    return [single(global), command, single(flags), words];
+    return [joinValues(global), command, joinValues(flags), words];
   } catch (error) {
     if (!(error instanceof EtcdctlUsageError)) throw error;
     return `${error.code}: ${error.message}`;
   }
 }
 
-function single(values: FlagValues): unknown {
-  return Object.fromEntries([...values].map(([name, given]) => [name, given.join(' | ')]));
+function joinValues(values: FlagValues): unknown {
+  return Object.fromEntries(
+    [...values].map(([name, flagValues]) => [name, flagValues.join(' | ')]),
+  );
 }
 
 describe('parseCommandLine', () => {
@@ -55,7 +57,7 @@ describe('parseCommandLine', () => {
     ['member', [{}, 'member', {}, []]],
     ['member --help', [{}, 'member', { help: 'true' }, []]],
   ])('parses %j as etcdctl does', (line, expected) => {
-    expect(parsed(line)).toEqual(expected);
+    expect(parseOrError(line)).toEqual(expected);
   });
 
   it.each([
@@ -67,14 +69,14 @@ describe('parseCommandLine', () => {
     ['get --quorum= /a', 'invalid boolean value "" for -quorum: parse error'],
     ['member --bogus', 'flag provided but not defined: -bogus'],
   ])('rejects %j with a reason', (line, message) => {
-    expect(parsed(line)).toBe(`E_ETCDCTL_USAGE: ${message}`);
+    expect(parseOrError(line)).toBe(`E_ETCDCTL_USAGE: ${message}`);
   });
 
   it('lists every command in the help, and has help for individual commands', () => {
     const missing = Object.keys(commands).filter((name) => {
       const [first = '', second] = name.split(' ');
-      const listed = second === undefined ? globalHelp() : (commandHelp(first) ?? '');
-      return !listed.includes(`\n   ${second ?? first} `);
+      const helpText = second === undefined ? globalHelp() : (commandHelp(first) ?? '');
+      return !helpText.includes(`\n   ${second ?? first} `);
     });
 
     expect(missing).toEqual([]);

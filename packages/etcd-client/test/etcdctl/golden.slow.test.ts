@@ -16,18 +16,18 @@ import type { Golden } from '../support/golden-file.js';
 import { installed, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const folder = join(import.meta.dirname, 'golden');
-const updates = process.env['UPDATE_GOLDENS'] === '1';
+const goldenDir = join(import.meta.dirname, 'golden');
+const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
 const etcdctlFound = installed(realEtcdctl);
 const etcdFound = installed(realEtcd);
 
 type Runner = typeof ours;
 
 /** On a busy machine, etcdctl's default timeout of two seconds may be too short. */
-const patient = ['--timeout', '60s', '--total-timeout', '60s'];
+const timeoutFlags = ['--timeout', '60s', '--total-timeout', '60s'];
 
 /** Masks the output that varies between servers and between runs. */
-function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
+function maskVolatile({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
   const mask = (text: string): string =>
     text
       .replaceAll(server?.clientUrl ?? '-', 'URL')
@@ -62,27 +62,27 @@ function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined
  * Fills in index placeholders. FIRST is the index before the file's first write, and REMOVED the
  * index before the last removal of /made.
  */
-class Marks {
+class IndexPlaceholders {
   readonly #endpoints: string;
-  #first = '';
+  #firstIndex = '';
 
   constructor(endpoints: string) {
     this.#endpoints = endpoints;
   }
 
   async fill(line: string): Promise<string> {
-    if (this.#first === '') this.#first = await this.#index();
-    if (!line.includes('REMOVED')) return line.replace('FIRST', this.#first);
+    if (this.#firstIndex === '') this.#firstIndex = await this.#currentIndex();
+    if (!line.includes('REMOVED')) return line.replace('FIRST', this.#firstIndex);
     const options = { endpoints: this.#endpoints };
     await ours(['set', '/made', 'again'], options);
-    const before = await this.#index();
+    const indexBeforeRemoval = await this.#currentIndex();
     await ours(['rm', '/made'], options);
-    return line.replace('REMOVED', before);
+    return line.replace('REMOVED', indexBeforeRemoval);
   }
 
-  async #index(): Promise<string> {
-    const words = ['-o', 'json', 'set', '/marks', '1'];
-    const { stdout } = await ours(words, { endpoints: this.#endpoints });
+  async #currentIndex(): Promise<string> {
+    const args = ['-o', 'json', 'set', '/marks', '1'];
+    const { stdout } = await ours(args, { endpoints: this.#endpoints });
     return String((JSON.parse(stdout) as { node: { modifiedIndex: number } }).node.modifiedIndex);
   }
 }
@@ -91,11 +91,11 @@ async function runLine(
   run: Runner,
   line: string,
   server: RunningServer | undefined,
-  marks: Marks | undefined,
+  placeholders: IndexPlaceholders | undefined,
 ): Promise<Ran> {
-  const [command = '', input] = ((await marks?.fill(line)) ?? line).split(' <');
-  const words = command.split(' ').map((word) =>
-    (word === 'EMPTY' ? '' : word)
+  const [command = '', input] = ((await placeholders?.fill(line)) ?? line).split(' <');
+  const args = command.split(' ').map((arg) =>
+    (arg === 'EMPTY' ? '' : arg)
       .replace('TWO-WORDS', 'two words')
       .replace('NEWLINE', 'a\nb')
       .replace('URL', server?.clientUrl ?? '')
@@ -104,9 +104,9 @@ async function runLine(
       .replace('MEMBER', server?.memberId ?? ''),
   );
   const endpoints = server?.clientUrl ?? '';
-  const all = server === undefined ? words : [...patient, ...words];
-  return masked(
-    await run(all, { endpoints, input: input?.replace('NEWLINE', '\n') ?? '' }),
+  const argv = server === undefined ? args : [...timeoutFlags, ...args];
+  return maskVolatile(
+    await run(argv, { endpoints, input: input?.replace('NEWLINE', '\n') ?? '' }),
     server,
   );
 }
@@ -118,41 +118,41 @@ const combinations: readonly (readonly [string, Runner, string, string, boolean]
   ['etcdctl', real, 'etcd', realEtcd, etcdctlFound && etcdFound],
 ];
 
-describe.each(readdirSync(folder))('%s', (file) => {
-  const goldens = readGoldens(join(folder, file));
+describe.each(readdirSync(goldenDir))('%s', (file) => {
+  const goldens = readGoldens(join(goldenDir, file));
   const offline = file === 'unreachable.txt';
-  const recordedAnew: Golden[] = [];
+  const newRecordings: Golden[] = [];
 
-  const wanted = combinations.filter(([, run, , program, there]) => {
-    const records = run === real && program === realEtcd;
-    if (!there || updates) return there && records;
-    return offline ? program === realEtcd || !etcdFound : !records;
+  const selected = combinations.filter(([, run, , program, isInstalled]) => {
+    const isRecorder = run === real && program === realEtcd;
+    if (!isInstalled || isUpdating) return isInstalled && isRecorder;
+    return offline ? program === realEtcd || !etcdFound : !isRecorder;
   });
-  describe.each(wanted)('%s', (_name, run, _against, program) => {
+  describe.each(selected)('%s', (_name, run, serverName, program) => {
     let server: RunningServer | undefined;
-    let marks: Marks | undefined;
+    let placeholders: IndexPlaceholders | undefined;
 
     beforeAll(async () => {
       if (offline) return;
       server = await startServer(program);
-      marks = new Marks(server.clientUrl);
+      placeholders = new IndexPlaceholders(server.clientUrl);
     });
     afterAll(() => server?.stop());
 
     it.each(goldens.map((golden) => [golden.line, golden] as const))(
-      `against ${_against}: etcdctl %s`,
+      `against ${serverName}: etcdctl %s`,
       async (line, golden) => {
-        const answer = await runLine(run, line, server, marks);
+        const result = await runLine(run, line, server, placeholders);
 
-        if (updates) recordedAnew.push({ ...golden, recorded: answer });
-        else if (run === real) expect(answer).toEqual(golden.recorded);
-        else expect(answer).toEqual(golden.ours?.answer ?? golden.recorded);
+        if (isUpdating) newRecordings.push({ ...golden, recorded: result });
+        else if (run === real) expect(result).toEqual(golden.recorded);
+        else expect(result).toEqual(golden.ours?.answer ?? golden.recorded);
       },
     );
   });
 
   afterAll(() => {
-    if (recordedAnew.length > 0) writeGoldens(join(folder, file), recordedAnew);
+    if (newRecordings.length > 0) writeGoldens(join(goldenDir, file), newRecordings);
   });
 });
 
@@ -162,26 +162,26 @@ describe('auth.txt with ETCDCTL_API unset', () => {
     async (program) => {
       const server = await startServer(program);
       onTestFinished(() => server.stop());
-      const differing: string[] = [];
+      const mismatches: string[] = [];
 
-      for (const { line, recorded, ours: own } of readGoldens(join(folder, 'auth.txt'))) {
-        const answer = await runLine(oursOnBoth, line, server, undefined);
-        if (!isDeepStrictEqual(answer, own?.answer ?? recorded)) differing.push(line);
+      for (const { line, recorded, ours: ourResult } of readGoldens(join(goldenDir, 'auth.txt'))) {
+        const result = await runLine(oursOnBoth, line, server, undefined);
+        if (!isDeepStrictEqual(result, ourResult?.answer ?? recorded)) mismatches.push(line);
       }
 
       // The role root always exists in v2, but the command succeeds because it adds the role to v3.
-      expect(differing).toEqual(['role add root']);
+      expect(mismatches).toEqual(['role add root']);
     },
   );
 });
 
 it('has more than 180 recordings, and every declared difference really differs', () => {
-  const goldens = readdirSync(folder).flatMap((file) => readGoldens(join(folder, file)));
+  const goldens = readdirSync(goldenDir).flatMap((file) => readGoldens(join(goldenDir, file)));
 
-  const same = goldens.filter(({ recorded, ours: own }) => {
-    return own !== undefined && JSON.stringify(own.answer) === JSON.stringify(recorded);
+  const redundantOverrides = goldens.filter(({ recorded, ours: ourResult }) => {
+    return ourResult !== undefined && JSON.stringify(ourResult.answer) === JSON.stringify(recorded);
   });
 
   expect(goldens.length).toBeGreaterThan(180);
-  expect(same).toEqual([]);
+  expect(redundantOverrides).toEqual([]);
 });

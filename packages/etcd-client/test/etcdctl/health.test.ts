@@ -6,7 +6,7 @@ import type { FakeMember } from '../support/fakes.js';
 import { ours } from '../support/etcdctl.js';
 
 /** Starts member a1, which also responds at the client URL of member b2. `peerUrl` is b2's peer URL. */
-async function sharedBy(peerUrl: string): Promise<FakeMember> {
+async function memberWithSharedUrl(peerUrl: string): Promise<FakeMember> {
   const member: FakeMember = await fakeMember((response, { path }) => {
     const clientURLs = [member.url];
     const members = [
@@ -22,11 +22,11 @@ async function sharedBy(peerUrl: string): Promise<FakeMember> {
 }
 
 it('reports a stopped member as unreachable even if another member responds at its address', async () => {
-  const { url } = await sharedBy(await refusingUrl());
+  const { url } = await memberWithSharedUrl(await refusingUrl());
 
-  const ran = await ours(['cluster-health'], { endpoints: url });
+  const result = await ours(['cluster-health'], { endpoints: url });
 
-  expect(ran).toEqual({
+  expect(result).toEqual({
     stdout:
       `member a1 is healthy: got healthy result from ${url}\nmember b2 is unreachable: ` +
       `member a1 responds on ${url}\ncluster is degraded\n`,
@@ -36,19 +36,25 @@ it('reports a stopped member as unreachable even if another member responds at i
 });
 
 it('reports a running member behind a shared address as healthy', async () => {
-  const b = await fakeMember((response) => sendJson(response, 200, { etcdserver: '2.3.8' }));
-  const { url } = await sharedBy(b.url);
+  const peer = await fakeMember((response) => sendJson(response, 200, { etcdserver: '2.3.8' }));
+  const { url } = await memberWithSharedUrl(peer.url);
 
-  const ran = await ours(['cluster-health'], { endpoints: url });
+  const result = await ours(['cluster-health'], { endpoints: url });
 
-  expect([ran.code, ran.stdout]).toEqual([0, expect.stringContaining('cluster is healthy\n')]);
+  expect([result.code, result.stdout]).toEqual([
+    0,
+    expect.stringContaining('cluster is healthy\n'),
+  ]);
 });
 
 it("reports a member as healthy when the client's TLS handshake with its peer port fails", async () => {
-  const b = await fakeMember((response) => sendJson(response, 200, {}));
-  const { url } = await sharedBy(b.url.replace('http:', 'https:'));
+  const peer = await fakeMember((response) => sendJson(response, 200, {}));
+  const { url } = await memberWithSharedUrl(peer.url.replace('http:', 'https:'));
 
-  const ran = await ours(['cluster-health'], { endpoints: url });
+  const result = await ours(['cluster-health'], { endpoints: url });
 
-  expect([ran.code, ran.stdout]).toEqual([0, expect.stringContaining('cluster is healthy\n')]);
+  expect([result.code, result.stdout]).toEqual([
+    0,
+    expect.stringContaining('cluster is healthy\n'),
+  ]);
 });

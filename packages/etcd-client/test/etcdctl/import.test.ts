@@ -5,38 +5,44 @@ import { describe, expect, it } from 'vitest';
 import { fakeMember, newFolder, sendJson, written } from '../support/fakes.js';
 import { ours } from '../support/etcdctl.js';
 
-const never = '0001-01-01T00:00:00Z';
+const goZeroTime = '0001-01-01T00:00:00Z';
 
-function file(value: string, expires = never): object {
+function file(value: string, expires = goZeroTime): object {
   return { CreatedIndex: 1, ModifiedIndex: 1, ExpireTime: expires, Value: value, Children: null };
 }
 function directory(children: object): object {
-  return { CreatedIndex: 1, ModifiedIndex: 1, ExpireTime: never, Value: '', Children: children };
+  return {
+    CreatedIndex: 1,
+    ModifiedIndex: 1,
+    ExpireTime: goZeroTime,
+    Value: '',
+    Children: children,
+  };
 }
 
-function snapshot(content: unknown): string {
+function writeSnapshot(content: unknown): string {
   const path = join(newFolder(), 'old.snap');
   writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content));
   return path;
 }
 
-async function imported(
+async function runImport(
   path: string,
   ...flags: string[]
 ): Promise<{ ran: unknown; keys: readonly string[]; stderr: string }> {
-  const member = await fakeMember((response, { path: asked }) => {
-    sendJson(response, 200, asked === '/v2/members' ? { members: [] } : written);
+  const member = await fakeMember((response, { path: requestPath }) => {
+    sendJson(response, 200, requestPath === '/v2/members' ? { members: [] } : written);
   });
-  const { stderr, ...ran } = await ours(['import', '--snap', path, ...flags], {
+  const { stderr, ...result } = await ours(['import', '--snap', path, ...flags], {
     endpoints: member.url,
   });
   const puts = member.seen.filter(({ method }) => method === 'PUT');
-  return { ran, stderr, keys: puts.map(({ path: key, body }) => `${key} ${body}`) };
+  return { ran: result, stderr, keys: puts.map(({ path: key, body }) => `${key} ${body}`) };
 }
 
 describe('import', () => {
   it('copies all keys except hidden ones and empty directories', async () => {
-    const path = snapshot({
+    const path = writeSnapshot({
       CurrentVersion: 2,
       Root: directory({
         b: file('two & more'),
@@ -46,10 +52,10 @@ describe('import', () => {
       }),
     });
 
-    const { ran, keys, stderr } = await imported(path, '-c', '1');
+    const { ran: result, keys, stderr } = await runImport(path, '-c', '1');
 
     expect(keys).toEqual(['/v2/keys/a/x value=1', '/v2/keys/b value=two%20%26%20more']);
-    expect(ran).toEqual({
+    expect(result).toEqual({
       code: 0,
       stdout: `starting to import snapshot ${path} with 1 clients\nfinished importing 2 keys\n`,
     });
@@ -68,10 +74,10 @@ describe('import', () => {
       _etcd: directory({ registry: directory({ one: file('1') }) }),
       a: directory({ _lock: file('me') }),
     });
-    const path = snapshot({ Root: root });
+    const path = writeSnapshot({ Root: root });
 
-    const { keys } = await imported(path, '--hidden', '/_etcd', '--hidden', '/a/_lock');
-    const missing = await imported(path, '--hidden', '/_none');
+    const { keys } = await runImport(path, '--hidden', '/_etcd', '--hidden', '/a/_lock');
+    const missing = await runImport(path, '--hidden', '/_none');
 
     expect(keys).toEqual(['/v2/keys/_etcd/registry/one value=1', '/v2/keys/a/_lock value=me']);
     expect(missing.ran).toMatchObject({ code: 4 });
@@ -79,7 +85,7 @@ describe('import', () => {
   });
 
   it('raises short and expired TTLs to 300 seconds, and keeps long ones', async () => {
-    const path = snapshot({
+    const path = writeSnapshot({
       Root: directory({
         long: file('1', '2999-01-01T00:00:00Z'),
         over: file('2', '2014-01-01T00:00:00.123456789Z'),
@@ -87,7 +93,7 @@ describe('import', () => {
       }),
     });
 
-    const { keys, stderr } = await imported(path, '-c', '1');
+    const { keys, stderr } = await runImport(path, '-c', '1');
 
     expect(keys[0]).toMatch(/^\/v2\/keys\/long ttl=\d{11}&value=1$/);
     expect(keys.slice(1)).toEqual([
@@ -114,48 +120,48 @@ describe('import', () => {
       'cannot recover the snapshot file: one of its nodes is not a JSON object',
     ],
   ])('rejects %s and writes nothing', async (_what, content, message) => {
-    const { ran, keys, stderr } = await imported(snapshot(content));
+    const { ran: result, keys, stderr } = await runImport(writeSnapshot(content));
 
-    expect(ran).toEqual({ code: 1, stdout: '' });
+    expect(result).toEqual({ code: 1, stdout: '' });
     expect(stderr).toContain(message);
     expect(keys).toEqual([]);
   });
 
   it('rejects a file above the size limit', async () => {
-    const path = snapshot('');
+    const path = writeSnapshot('');
     truncateSync(path, 256 * 2 ** 20 + 1);
 
-    const { ran, stderr } = await imported(path);
+    const { ran: result, stderr } = await runImport(path);
 
-    expect(ran).toEqual({ code: 1, stdout: '' });
+    expect(result).toEqual({ code: 1, stdout: '' });
     expect(stderr).toBe(`cannot read snapshot file ${path}: larger than the limit of 256 MiB\n`);
   });
 
   it('reports a missing flag or file before it contacts a member', async () => {
-    const nowhere = { endpoints: 'http://127.0.0.1:1' };
+    const unreachable = { endpoints: 'http://127.0.0.1:1' };
 
-    const none = await ours(['import'], nowhere);
-    const gone = await ours(['import', '--snap', '/nowhere/x.snap'], nowhere);
+    const withoutFlag = await ours(['import'], unreachable);
+    const missingFile = await ours(['import', '--snap', '/nowhere/x.snap'], unreachable);
 
-    expect(none).toEqual({
+    expect(withoutFlag).toEqual({
       stdout: '',
       stderr: 'no snapshot file provided (use --snap)\n',
       code: 1,
     });
-    expect(gone.stderr).toBe('cannot read snapshot file /nowhere/x.snap\n');
+    expect(missingFile.stderr).toBe('cannot read snapshot file /nowhere/x.snap\n');
   });
 
   it('exits with 1 at the first key that the cluster rejects', async () => {
-    const path = snapshot({ Root: directory({ a: file('1'), b: file('2') }) });
-    const member = await fakeMember((response, { path: asked }) => {
-      if (asked === '/v2/members') sendJson(response, 200, { members: [] });
+    const path = writeSnapshot({ Root: directory({ a: file('1'), b: file('2') }) });
+    const member = await fakeMember((response, { path: requestPath }) => {
+      if (requestPath === '/v2/members') sendJson(response, 200, { members: [] });
       else
         sendJson(response, 403, { errorCode: 102, message: 'Not a file', cause: '/a', index: 9 });
     });
 
-    const ran = await ours(['import', '--snap', path, '-c', '1'], { endpoints: member.url });
+    const result = await ours(['import', '--snap', path, '-c', '1'], { endpoints: member.url });
 
-    expect([ran.code, ran.stderr.split('\n').at(-2)]).toEqual([
+    expect([result.code, result.stderr.split('\n').at(-2)]).toEqual([
       1,
       'failed to copy key: 102: Not a file (/a)',
     ]);

@@ -11,10 +11,10 @@ import { ours } from '../support/etcdctl.js';
 
 type Records = Readonly<Record<string, readonly { name: string; port: number }[]>>;
 
-function dns(records: Records): (name: string) => Promise<Records[string]> {
+function fakeResolver(records: Records): (name: string) => Promise<Records[string]> {
   return (name) => {
-    const found = records[name];
-    if (found !== undefined) return Promise.resolve(found);
+    const matches = records[name];
+    if (matches !== undefined) return Promise.resolve(matches);
     return Promise.reject(Object.assign(new Error('no'), { code: 'ENOTFOUND' }));
   };
 }
@@ -26,36 +26,36 @@ describe('--discovery-srv', () => {
     [[], { ETCDCTL_DISCOVERY_SRV: 'herd.test', ETCDCTL_ENDPOINTS: 'http://127.0.0.1:1' }],
   ])(
     'uses the endpoints from the SRV records given flags %j and environment %j',
-    async (words, environment) => {
+    async (args, environment) => {
       const member = await fakeMember((response) => sendJson(response, 200, written));
       const { hostname, port } = new URL(member.url);
-      const resolveSrv = dns({
+      const resolveSrv = fakeResolver({
         '_etcd-client._tcp.herd.test': [{ name: hostname, port: Number(port) }],
       });
 
-      const ran = await ours([...words, '--no-sync', 'get', '/a'], { environment, resolveSrv });
+      const result = await ours([...args, '--no-sync', 'get', '/a'], { environment, resolveSrv });
 
-      expect(ran).toMatchObject({ code: 0, stderr: '' });
+      expect(result).toMatchObject({ code: 0, stderr: '' });
     },
   );
 
   it('uses https for the TLS service, and combines both services', async () => {
-    const resolveSrv = dns({
+    const resolveSrv = fakeResolver({
       '_etcd-client-ssl._tcp.herd.test': [{ name: '127.0.0.1', port: 1 }],
       '_etcd-client._tcp.herd.test': [{ name: '127.0.0.1.', port: 2 }],
     });
 
-    const ran = await ours(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
+    const result = await ours(['-D', 'herd.test', '--debug', '--no-sync', 'get', '/a'], {
       resolveSrv,
     });
 
-    expect(ran.stderr).toContain('https://127.0.0.1:1, http://127.0.0.1:2');
+    expect(result.stderr).toContain('https://127.0.0.1:1, http://127.0.0.1:2');
   });
 
   it('exits with 1 and names both lookups when there are no records', async () => {
-    const ran = await ours(['-D', 'herd.test', 'get', '/a'], { resolveSrv: dns({}) });
+    const result = await ours(['-D', 'herd.test', 'get', '/a'], { resolveSrv: fakeResolver({}) });
 
-    expect(ran).toEqual({
+    expect(result).toEqual({
       code: 1,
       stdout: '',
       stderr:
@@ -65,9 +65,9 @@ describe('--discovery-srv', () => {
   });
 });
 
-const folder = mkdtempSync(join(tmpdir(), 'corral-etcdctl-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const ca = opensslFound ? makeAuthority(folder) : undefined;
+const dir = mkdtempSync(join(tmpdir(), 'corral-etcdctl-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const ca = opensslFound ? makeAuthority(dir) : undefined;
 const [server, client] = [ca?.issue('server'), ca?.issue('client')];
 
 /** Starts an HTTPS member that accepts only client certificates signed by the CA. */
@@ -96,37 +96,43 @@ describe.runIf(opensslFound)('--cert-file, --key-file and --ca-file', () => {
       endpoints,
       environment: variables,
     });
-    const without = await ours(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], { endpoints });
-    const stranger = await ours(['--no-sync', 'get', '/a'], { endpoints });
+    const withoutCert = await ours(['--ca-file', ca!.cert, '--no-sync', 'get', '/a'], {
+      endpoints,
+    });
+    const withoutCa = await ours(['--no-sync', 'get', '/a'], { endpoints });
 
-    expect([byFlag.code, byVariable.code, without.code, stranger.code]).toEqual([0, 0, 4, 4]);
-    expect(stranger.stderr).toContain('self-signed certificate in certificate chain');
+    expect([byFlag.code, byVariable.code, withoutCert.code, withoutCa.code]).toEqual([0, 0, 4, 4]);
+    expect(withoutCa.stderr).toContain('self-signed certificate in certificate chain');
   });
 
-  const text = join(folder, 'text');
-  writeFileSync(text, 'no certificate');
+  const textFile = join(dir, 'text');
+  writeFileSync(textFile, 'no certificate');
 
   it.each([
     [['--cert-file', 'C'], {}, 'KeyFile and CertFile must both be present[key: , cert: C]'],
     [['--key-file', 'K'], {}, 'KeyFile and CertFile must both be present[key: K, cert: ]'],
     [[], { ETCDCTL_KEY_FILE: 'K' }, 'KeyFile and CertFile must both be present[key: K, cert: ]'],
     [['--ca-file', '/none'], {}, 'open /none: no such file or directory'],
-    [['--ca-file', text], {}, `no PEM certificate in ${text}`],
+    [['--ca-file', textFile], {}, `no PEM certificate in ${textFile}`],
     [
       ['--cert-file', client?.cert ?? '', '--key-file', server?.key ?? ''],
       {},
       'tls: private key does not match public key',
     ],
-    [['--cert-file', text, '--key-file', text], {}, 'tls: failed to use certificate and key: '],
+    [
+      ['--cert-file', textFile, '--key-file', textFile],
+      {},
+      'tls: failed to use certificate and key: ',
+    ],
   ])(
     'exit with 1 before any request given flags %j and environment %j',
-    async (words, environment, message) => {
+    async (args, environment, message) => {
       const member = await fakeMember((response) => sendJson(response, 200, written));
 
-      const ran = await ours([...words, 'get', '/a'], { endpoints: member.url, environment });
+      const result = await ours([...args, 'get', '/a'], { endpoints: member.url, environment });
 
-      expect(ran).toMatchObject({ code: 1, stdout: '' });
-      expect(ran.stderr).toContain(message);
+      expect(result).toMatchObject({ code: 1, stdout: '' });
+      expect(result.stderr).toContain(message);
       expect(member.seen).toEqual([]);
     },
   );

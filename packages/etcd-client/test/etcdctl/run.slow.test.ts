@@ -14,8 +14,8 @@ type Member = {
 };
 
 /** Starts a fake member that serves keys, `members` at /v2/members, and `health` at /health. */
-async function cluster(
-  members: (own: string) => readonly Member[],
+async function startFakeCluster(
+  members: (selfUrl: string) => readonly Member[],
   health: unknown = { health: 'true' },
 ): Promise<FakeMember> {
   const member: FakeMember = await fakeMember((response, { method, path }) => {
@@ -30,8 +30,8 @@ async function cluster(
   return member;
 }
 
-const one = (own: string): Member[] => [
-  { id: 'a1', name: 'n1', peerURLs: ['http://p1'], clientURLs: [own] },
+const singleMember = (selfUrl: string): Member[] => [
+  { id: 'a1', name: 'n1', peerURLs: ['http://p1'], clientURLs: [selfUrl] },
 ];
 
 describe('endpoint selection', () => {
@@ -44,45 +44,45 @@ describe('endpoint selection', () => {
     [['get', '/a'], { ETCDCTL_PEERS: 'GOOD' }],
     [['--endpoints', 'BAD, GOOD,', 'get', '/a'], {}],
     [['--endpoints', 'GOOD-WITHOUT-SCHEME', 'get', '/a'], {}],
-  ])("follows etcdctl's precedence for flags %j and environment %j", async (words, environment) => {
-    const good = (await cluster(one)).url;
-    const bad = await refusingUrl();
-    const put = (text: string): string =>
+  ])("follows etcdctl's precedence for flags %j and environment %j", async (args, environment) => {
+    const goodUrl = (await startFakeCluster(singleMember)).url;
+    const badUrl = await refusingUrl();
+    const substitute = (text: string): string =>
       text
-        .replace('GOOD-WITHOUT-SCHEME', good.replace('http://', ''))
-        .replace('GOOD', good)
-        .replace('BAD', bad);
-    const variables = Object.entries(environment).map(([name, value]) => [name, put(value)]);
+        .replace('GOOD-WITHOUT-SCHEME', goodUrl.replace('http://', ''))
+        .replace('GOOD', goodUrl)
+        .replace('BAD', badUrl);
+    const variables = Object.entries(environment).map(([name, value]) => [name, substitute(value)]);
 
-    const ran = await ours(words.map(put), {
+    const result = await ours(args.map(substitute), {
       environment: Object.fromEntries(variables) as Record<string, string>,
     });
 
-    expect(ran).toEqual({ stdout: '1\n', stderr: '', code: 0 });
+    expect(result).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
 
   it('syncs the endpoints from the members first, unless --no-sync is set', async () => {
-    const advertised = await cluster(one);
-    const given = await cluster(() => one(advertised.url));
+    const advertised = await startFakeCluster(singleMember);
+    const configured = await startFakeCluster(() => singleMember(advertised.url));
 
-    await ours(['get', '/a'], { endpoints: given.url });
-    await ours(['--no-sync', 'get', '/b'], { endpoints: given.url });
+    await ours(['get', '/a'], { endpoints: configured.url });
+    await ours(['--no-sync', 'get', '/b'], { endpoints: configured.url });
 
-    expect(advertised.seen.map((seen) => seen.path)).toEqual(['/v2/keys/a']);
-    expect(given.seen.map((seen) => seen.path)).toEqual(['/v2/members', '/v2/keys/b']);
+    expect(advertised.seen.map((request) => request.path)).toEqual(['/v2/keys/a']);
+    expect(configured.seen.map((request) => request.path)).toEqual(['/v2/members', '/v2/keys/b']);
   });
 
   it('falls back to the configured endpoints when the advertised ones are unreachable', async () => {
-    const nowhere = await refusingUrl();
-    const given = await cluster(() => one(nowhere));
+    const unreachableUrl = await refusingUrl();
+    const configured = await startFakeCluster(() => singleMember(unreachableUrl));
 
-    const ran = await ours(['get', '/a'], { endpoints: given.url });
+    const result = await ours(['get', '/a'], { endpoints: configured.url });
 
-    expect(ran).toEqual({ stdout: '1\n', stderr: '', code: 0 });
+    expect(result).toEqual({ stdout: '1\n', stderr: '', code: 0 });
   });
 
   it("dials through the node's link when running inside a node", async () => {
-    const member = await cluster(one);
+    const member = await startFakeCluster(singleMember);
     const { port } = new URL(member.url);
     const environment = { CORRAL_DIAL: '0.0', ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` };
 
@@ -100,8 +100,8 @@ describe('endpoint selection', () => {
 
   it('fails after --total-timeout when the endpoint is frozen', async () => {
     const frozen = await fakeTcp(() => undefined);
-    const run = (...words: string[]): Promise<unknown> =>
-      ours(['--total-timeout', '300ms', ...words], { endpoints: frozen.url });
+    const run = (...args: string[]): Promise<unknown> =>
+      ours(['--total-timeout', '300ms', ...args], { endpoints: frozen.url });
 
     const text = 'Error:  context deadline exceeded\n';
     expect(await run('get', '/a')).toEqual({ stdout: '', stderr: text, code: 2 });
@@ -110,17 +110,17 @@ describe('endpoint selection', () => {
 
   it('gives up on an endpoint after --timeout, so a read fails over and a write has an unknown outcome', async () => {
     const frozen = await fakeTcp(() => undefined);
-    const member = await cluster(one);
-    const words = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
+    const member = await startFakeCluster(singleMember);
+    const args = ['--no-sync', '--timeout', '200ms', '--total-timeout', '60s'];
     const endpoints = `${frozen.url},${member.url}`;
 
-    const read = await ours([...words, 'get', '/a'], { endpoints });
-    const write = await ours([...words, 'set', '/a', '1'], { endpoints });
-    const lost = await ours([...words, 'get', '/a'], { endpoints: frozen.url });
+    const read = await ours([...args, 'get', '/a'], { endpoints });
+    const write = await ours([...args, 'set', '/a', '1'], { endpoints });
+    const timedOut = await ours([...args, 'get', '/a'], { endpoints: frozen.url });
 
     expect(read).toEqual({ stdout: '1\n', stderr: '', code: 0 });
     expect([write.code, write.stderr]).toEqual([4, expect.stringContaining('may or may not')]);
-    expect(lost.stderr).toContain(
+    expect(timedOut.stderr).toContain(
       `error #0: client: endpoint ${frozen.url} exceeded header timeout\n`,
     );
     expect(member.seen.map(({ method }) => method)).toEqual(['GET']);
@@ -128,13 +128,13 @@ describe('endpoint selection', () => {
 });
 
 it('prints every request as an equivalent curl command with --debug', async () => {
-  const member = await cluster(one);
-  const gone = await refusingUrl();
-  const run = async (...words: string[]): Promise<string[]> => {
-    const { stderr } = await ours(['--debug', ...words], { endpoints: member.url });
-    return stderr.replaceAll(member.url, 'URL').replaceAll(gone, 'GONE').trim().split('\n');
+  const member = await startFakeCluster(singleMember);
+  const deadUrl = await refusingUrl();
+  const run = async (...args: string[]): Promise<string[]> => {
+    const { stderr } = await ours(['--debug', ...args], { endpoints: member.url });
+    return stderr.replaceAll(member.url, 'URL').replaceAll(deadUrl, 'GONE').trim().split('\n');
   };
-  const synced = [
+  const syncLines = [
     'start to sync cluster using endpoints(URL)',
     'cURL Command: curl -X GET URL/v2/members',
     'got endpoints(URL) after sync',
@@ -142,16 +142,16 @@ it('prints every request as an equivalent curl command with --debug', async () =
   ];
 
   expect(await run('mkdir', '/d')).toEqual([
-    ...synced,
+    ...syncLines,
     'cURL Command: curl -X PUT URL/v2/keys/d?dir=true&prevExist=false -d ""',
   ]);
   expect(await run('member', 'add', 'n', 'http://p')).toEqual([
-    ...synced,
+    ...syncLines,
     String.raw`cURL Command: curl -X POST URL/v2/members -d "{\"peerURLs\":[\"http://p\"]}"`,
     'cURL Command: curl -X GET URL/v2/members',
   ]);
-  expect(await run('cluster-health')).toEqual(synced.slice(1).toSpliced(1, 1).reverse());
-  expect(await run('--no-sync', '--endpoints', `${gone},${member.url}`, 'rm', '/a')).toEqual([
+  expect(await run('cluster-health')).toEqual(syncLines.slice(1).toSpliced(1, 1).reverse());
+  expect(await run('--no-sync', '--endpoints', `${deadUrl},${member.url}`, 'rm', '/a')).toEqual([
     'Cluster-Endpoints: GONE, URL',
     'cURL Command: curl -X DELETE GONE/v2/keys/a',
     'cURL Command: curl -X DELETE URL/v2/keys/a',
@@ -161,15 +161,16 @@ it('prints every request as an equivalent curl command with --debug', async () =
 describe('writes', () => {
   it('are sent only once, and report an unknown outcome with exit code 4', async () => {
     const member = await fakeMember((response, { method }) => {
-      if (method === 'GET') sendJson(response, 200, { members: one('http://127.0.0.1:1') });
+      if (method === 'GET')
+        sendJson(response, 200, { members: singleMember('http://127.0.0.1:1') });
       else response.socket?.destroy();
     });
 
-    const ran = await ours(['set', '/a', '1'], { endpoints: member.url });
+    const result = await ours(['set', '/a', '1'], { endpoints: member.url });
 
-    expect([ran.code, ran.stdout]).toEqual([4, '']);
-    expect(ran.stderr).toContain('It may or may not have been applied');
-    expect(member.seen.filter((seen) => seen.method === 'PUT')).toHaveLength(1);
+    expect([result.code, result.stdout]).toEqual([4, '']);
+    expect(result.stderr).toContain('It may or may not have been applied');
+    expect(member.seen.filter((request) => request.method === 'PUT')).toHaveLength(1);
   });
 });
 
@@ -200,47 +201,47 @@ describe('Raft errors', () => {
         });
     });
 
-    const ran = await ours([command, '/a', '1'], { endpoints: member.url });
+    const result = await ours([command, '/a', '1'], { endpoints: member.url });
 
-    expect([ran.code, ran.stdout]).toEqual([4, '']);
-    expect(ran.stderr).toContain(text);
+    expect([result.code, result.stdout]).toEqual([4, '']);
+    expect(result.stderr).toContain(text);
   });
 });
 
 describe('cluster-health', () => {
-  const three =
-    (second: string, third: readonly string[]) =>
-    (own: string): Member[] => [
-      { id: 'a1', name: 'n1', peerURLs: [], clientURLs: [own] },
-      { id: 'b2', name: 'n2', peerURLs: [], clientURLs: [second] },
-      { id: 'c3', peerURLs: [], clientURLs: third },
+  const threeMembers =
+    (secondUrl: string, thirdUrls: readonly string[]) =>
+    (selfUrl: string): Member[] => [
+      { id: 'a1', name: 'n1', peerURLs: [], clientURLs: [selfUrl] },
+      { id: 'b2', name: 'n2', peerURLs: [], clientURLs: [secondUrl] },
+      { id: 'c3', peerURLs: [], clientURLs: thirdUrls },
     ];
 
   it('distinguishes healthy, unreachable and unpublished members, and exits with 5', async () => {
-    const gone = await refusingUrl();
-    const member = await cluster(three(gone, []), { health: true });
+    const deadUrl = await refusingUrl();
+    const member = await startFakeCluster(threeMembers(deadUrl, []), { health: true });
 
-    const ran = await ours(['cluster-health'], { endpoints: member.url });
+    const result = await ours(['cluster-health'], { endpoints: member.url });
 
-    const { host } = new URL(gone);
-    expect(ran).toEqual({
+    const { host } = new URL(deadUrl);
+    expect(result).toEqual({
       code: 5,
       stderr: '',
       stdout:
         `member a1 is healthy: got healthy result from ${member.url}\n` +
-        `failed to check the health of member b2 on ${gone}: connect ECONNREFUSED ${host}\n` +
-        `member b2 is unreachable: [${gone}] are all unreachable\n` +
+        `failed to check the health of member b2 on ${deadUrl}: connect ECONNREFUSED ${host}\n` +
+        `member b2 is unreachable: [${deadUrl}] are all unreachable\n` +
         'member c3 is unreachable: no available published client urls\n' +
         'cluster is degraded\n',
     });
   });
 
   it('reports the cluster as unavailable when no member is healthy', async () => {
-    const member = await cluster(one, { health: 'false' });
+    const member = await startFakeCluster(singleMember, { health: 'false' });
 
-    const ran = await ours(['cluster-health'], { endpoints: member.url });
+    const result = await ours(['cluster-health'], { endpoints: member.url });
 
-    expect(ran).toEqual({
+    expect(result).toEqual({
       code: 5,
       stderr: '',
       stdout: `member a1 is unhealthy: got unhealthy result from ${member.url}\ncluster is unavailable\n`,
@@ -248,13 +249,13 @@ describe('cluster-health', () => {
   });
 
   it('stops on abort with --forever', async () => {
-    const member = await cluster(one);
+    const member = await startFakeCluster(singleMember);
     const controller = new AbortController();
     const running = ours(['cluster-health', '--forever'], {
       endpoints: member.url,
       signal: controller.signal,
     });
-    while (member.seen.length < 2) await new Promise((next) => setImmediate(next));
+    while (member.seen.length < 2) await new Promise((resolve) => setImmediate(resolve));
 
     controller.abort();
 
@@ -263,17 +264,17 @@ describe('cluster-health', () => {
 });
 
 describe('member commands', () => {
-  const two = (own: string): Member[] => [
-    ...one(own),
+  const twoMembers = (selfUrl: string): Member[] => [
+    ...singleMember(selfUrl),
     { id: 'b2', name: '', peerURLs: ['http://p2', 'http://p3'] },
   ];
 
   it('marks the leader and unstarted members in the list', async () => {
-    const member = await cluster(two);
+    const member = await startFakeCluster(twoMembers);
 
-    const ran = await ours(['member', 'list'], { endpoints: member.url });
+    const result = await ours(['member', 'list'], { endpoints: member.url });
 
-    expect(ran.stdout).toBe(
+    expect(result.stdout).toBe(
       `a1: name=n1 peerURLs=http://p1 clientURLs=${member.url} isLeader=true\n` +
         'b2[unstarted]: peerURLs=http://p2,http://p3\n',
     );
@@ -285,9 +286,9 @@ describe('member commands', () => {
       else sendJson(response, 200, { members: [] });
     });
 
-    const ran = await ours(['member', 'list'], { endpoints: member.url });
+    const result = await ours(['member', 'list'], { endpoints: member.url });
 
-    expect(ran).toEqual({
+    expect(result).toEqual({
       stdout: '',
       stderr: 'Failed to get leader:  During election\n',
       code: 1,
@@ -295,11 +296,11 @@ describe('member commands', () => {
   });
 
   it('prints the environment variables for starting an added member', async () => {
-    const member = await cluster(two);
+    const member = await startFakeCluster(twoMembers);
 
-    const ran = await ours(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
+    const result = await ours(['member', 'add', 'n2', 'http://p2'], { endpoints: member.url });
 
-    expect(ran.stdout).toBe(
+    expect(result.stdout).toBe(
       'Added member named n2 with ID b2 to cluster\n\nETCD_NAME="n2"\n' +
         'ETCD_INITIAL_CLUSTER="n1=http://p1,n2=http://p2,n2=http://p3"\n' +
         'ETCD_INITIAL_CLUSTER_STATE="existing"\n',
@@ -307,9 +308,9 @@ describe('member commands', () => {
   });
 
   it('removes and updates a member by ID, and gives a hint for a name', async () => {
-    const member = await cluster(one);
-    const run = (...words: string[]): Promise<unknown> =>
-      ours(['member', ...words], { endpoints: member.url });
+    const member = await startFakeCluster(singleMember);
+    const run = (...args: string[]): Promise<unknown> =>
+      ours(['member', ...args], { endpoints: member.url });
 
     expect(await run('remove', 'a1')).toMatchObject({ stdout: 'Removed member a1 from cluster\n' });
     expect(await run('update', 'a1', 'http://x,http://y')).toMatchObject({
@@ -323,7 +324,7 @@ describe('member commands', () => {
         "#remove-a-member\n\nCouldn't find a member in the cluster with an ID of n1.\n",
       code: 1,
     });
-    expect(member.seen.filter((seen) => seen.method !== 'GET')).toEqual([
+    expect(member.seen.filter((request) => request.method !== 'GET')).toEqual([
       { method: 'DELETE', path: '/v2/members/a1', body: '' },
       { method: 'PUT', path: '/v2/members/a1', body: '{"peerURLs":["http://x","http://y"]}' },
     ]);
@@ -335,15 +336,15 @@ describe('member commands', () => {
       else sendJson(response, 409, { message: 'peerURL exists' });
     });
 
-    const ran = await ours(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
+    const result = await ours(['member', 'add', 'n', 'http://p'], { endpoints: member.url });
 
-    expect(ran).toEqual({ stdout: '', stderr: 'peerURL exists\n', code: 1 });
+    expect(result).toEqual({ stdout: '', stderr: 'peerURL exists\n', code: 1 });
   });
 });
 
 describe('the etcdctl process', () => {
   it('reads a value from standard input unchanged', async () => {
-    const member = await cluster(one);
+    const member = await startFakeCluster(singleMember);
     const child = startEtcdctl(['set', '/a'], { ETCDCTL_ENDPOINTS: member.url });
 
     child.stdin.end('two\nlines\n');
@@ -354,24 +355,24 @@ describe('the etcdctl process', () => {
   });
 
   it('closes the long poll of a watch and exits with 0 on SIGINT', async () => {
-    let closed = (): void => undefined;
-    const pollEnded = new Promise<void>((resolve) => (closed = resolve));
+    let onPollClosed = (): void => undefined;
+    const pollEnded = new Promise<void>((resolve) => (onPollClosed = resolve));
     const member = await fakeMember((response, { path }) => {
       if (path.startsWith('/v2/members')) sendJson(response, 200, { members: [] });
       else if (path.includes('waitIndex=9')) sendJson(response, 200, written, 8);
       else if (path.includes('wait=true')) {
         response.flushHeaders();
-        response.on('close', () => closed());
+        response.on('close', () => onPollClosed());
       } else sendJson(response, 200, written, 8);
     });
     const child = startEtcdctl(['watch', '--forever', '/a'], { ETCDCTL_ENDPOINTS: member.url });
-    const [first] = (await once(child.stdout, 'data')) as [Buffer];
+    const [firstOutput] = (await once(child.stdout, 'data')) as [Buffer];
 
     child.kill('SIGINT');
     const [code, signal] = (await once(child, 'exit')) as [number, string | null];
     await pollEnded;
 
-    expect([first.toString('utf8'), code, signal]).toEqual(['1\n', 0, null]);
+    expect([firstOutput.toString('utf8'), code, signal]).toEqual(['1\n', 0, null]);
   });
 });
 
@@ -382,7 +383,7 @@ it('prints version 2.3.8, and prints help when no command is given', async () =>
 });
 
 it('exits with 3 on an unknown command, without printing an internal error code', async () => {
-  const ran = await ours(['exec'], { endpoints: 'http://127.0.0.1:1' });
+  const result = await ours(['exec'], { endpoints: 'http://127.0.0.1:1' });
 
-  expect(ran).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });
+  expect(result).toEqual({ stdout: '', stderr: "No help topic for 'exec'\n", code: 3 });
 });

@@ -25,13 +25,9 @@ describe('API selection', () => {
     ['nonsense', '2'],
     ['', '2'],
   ])('runs "%s" as v%s even if ETCDCTL_API names the other API', (line, api) => {
-    const words = line.split(' ').filter((word) => word !== '');
+    const args = line.split(' ').filter((arg) => arg !== '');
 
-    expect([undefined, '2', '3'].map((variable) => apiOf(words, variable))).toEqual([
-      api,
-      api,
-      api,
-    ]);
+    expect([undefined, '2', '3'].map((variable) => apiOf(args, variable))).toEqual([api, api, api]);
   });
 
   it.each([
@@ -53,13 +49,9 @@ describe('API selection', () => {
     ['--write-out json get a', '3'],
     ['member add n4 --peer-urls=http://h:1', '3'],
   ])('lets ETCDCTL_API decide for "%s", and defaults to v%s', (line, api) => {
-    const words = line.split(' ');
+    const args = line.split(' ');
 
-    expect([undefined, '2', '3'].map((variable) => apiOf(words, variable))).toEqual([
-      api,
-      '2',
-      '3',
-    ]);
+    expect([undefined, '2', '3'].map((variable) => apiOf(args, variable))).toEqual([api, '2', '3']);
   });
 
   it.each([
@@ -84,8 +76,8 @@ describe('etcdctl against a server with both APIs', () => {
   });
   afterAll(() => server.stop());
 
-  const run = (line: string, api?: string): Ran =>
-    runWith({ ETCDCTL_ENDPOINTS: server.clientUrl, ...(api && { ETCDCTL_API: api }) }, line);
+  const run = (line: string, api?: string): RunResult =>
+    runWithEnv({ ETCDCTL_ENDPOINTS: server.clientUrl, ...(api && { ETCDCTL_API: api }) }, line);
 
   it('accepts the commands of both APIs, and finds a key in either', () => {
     expect(run('set /old 1')).toEqual([0, '1\n', '']);
@@ -117,7 +109,8 @@ describe('etcdctl against a server without the v2 API', () => {
   });
   afterAll(() => server.stop());
 
-  const run = (line: string): Ran => runWith({ ETCDCTL_ENDPOINTS: server.clientUrl }, line);
+  const run = (line: string): RunResult =>
+    runWithEnv({ ETCDCTL_ENDPOINTS: server.clientUrl }, line);
 
   it('falls back to v3 for a command that both APIs have', () => {
     run('put a 1');
@@ -130,23 +123,23 @@ describe('etcdctl against a server without the v2 API', () => {
   it('reports the missing API when the command line requires v2', () => {
     const url = server.clientUrl;
 
-    const all = [
+    const results = [
       run('ls'),
       run('get --quorum a'),
-      runWith({ ETCDCTL_ENDPOINTS: url, ETCDCTL_API: '2' }, 'get a'),
-      runWith({ ETCDCTL_ENDPOINTS: url, ETCDCTL_PEERS: url }, 'get a'),
+      runWithEnv({ ETCDCTL_ENDPOINTS: url, ETCDCTL_API: '2' }, 'get a'),
+      runWithEnv({ ETCDCTL_ENDPOINTS: url, ETCDCTL_PEERS: url }, 'get a'),
     ];
 
-    for (const ran of all)
-      expect(ran).toEqual([2, '', expect.stringContaining('does not serve the v2 API')]);
+    for (const result of results)
+      expect(result).toEqual([2, '', expect.stringContaining('does not serve the v2 API')]);
   });
 });
 
 /** The exit code, standard output and standard error. */
-type Ran = readonly [number | null, string, string];
+type RunResult = readonly [number | null, string, string];
 
-function runWith(env: Readonly<Record<string, string>>, line: string): Ran {
-  const words = [join(import.meta.dirname, '../../bin/etcdctl.js'), ...line.split(' ')];
-  const { status, stdout, stderr } = spawnSync(process.execPath, words, { env, input: '' });
+function runWithEnv(env: Readonly<Record<string, string>>, line: string): RunResult {
+  const args = [join(import.meta.dirname, '../../bin/etcdctl.js'), ...line.split(' ')];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, input: '' });
   return [status, stdout.toString(), stderr.toString()];
 }

@@ -10,26 +10,26 @@ import { ours3, patient } from '../support/etcdctl.js';
 import { installed, ourEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const ours = join(import.meta.dirname, '../../bin/etcdctl.js');
-const programs = [ours, ...(installed(realEtcdctl) ? [realEtcdctl] : [])];
+const ourEtcdctl = join(import.meta.dirname, '../../bin/etcdctl.js');
+const programs = [ourEtcdctl, ...(installed(realEtcdctl) ? [realEtcdctl] : [])];
 
 describe.each(programs)('%s', (program) => {
   let server: RunningServer;
-  const folder = mkdtempSync(join(tmpdir(), 'corral-bytes-'));
+  const dir = mkdtempSync(join(tmpdir(), 'corral-bytes-'));
   beforeAll(async () => (server = await startServer(ourEtcd)));
   afterAll(async () => {
     await server.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   /**
    * Runs a shell command line and returns its output as a byte string. In the line, `b 377` prints
    * the byte 0xff.
    */
-  function shell(line: string): string {
-    const begin = `b() { printf "\\\\$1"; }; etcdctl() { '${program}' "$@"; }\n`;
-    const { stdout, stderr } = spawnSync('sh', ['-c', begin + line], {
-      cwd: folder,
+  function runShell(line: string): string {
+    const prelude = `b() { printf "\\\\$1"; }; etcdctl() { '${program}' "$@"; }\n`;
+    const { stdout, stderr } = spawnSync('sh', ['-c', prelude + line], {
+      cwd: dir,
       env: {
         PATH: `${join(process.execPath, '..')}:/usr/bin:/bin`,
         ETCDCTL_API: '3',
@@ -99,18 +99,16 @@ describe.each(programs)('%s', (program) => {
       `etcdctl put e "" --; etcdctl put -- "e$(b 377)" ""; etcdctl get --prefix e`,
       'e\n\ne\xff\n\n',
     ],
-  ])('preserves raw bytes in %s', (_, line, shown) => {
-    expect(shell(line)).toContain(shown);
+  ])('preserves raw bytes in %s', (_, line, expected) => {
+    expect(runShell(line)).toContain(expected);
   });
 
   it('preserves raw bytes in an argument of 100,000 bytes', () => {
-    shell('etcdctl put long "$(head -c 100000 /dev/zero | tr "\\\\0" "\\\\377")"');
-    shell('etcdctl get long --print-value-only >long');
+    runShell('etcdctl put long "$(head -c 100000 /dev/zero | tr "\\\\0" "\\\\377")"');
+    runShell('etcdctl get long --print-value-only >long');
 
     expect(
-      readFileSync(join(folder, 'long')).equals(
-        Buffer.from(`${'\xff'.repeat(100_000)}\n`, 'latin1'),
-      ),
+      readFileSync(join(dir, 'long')).equals(Buffer.from(`${'\xff'.repeat(100_000)}\n`, 'latin1')),
     ).toBe(true);
   });
 });
@@ -118,8 +116,8 @@ describe.each(programs)('%s', (program) => {
 it('rejects a user name or password that is not valid UTF-8 instead of altering it', async () => {
   const server = await startServer(ourEtcd);
   try {
-    for (const word of ['u\udcff:p', 'u:p\udcff']) {
-      const { code, stderr } = await ours3(['user', 'add', word], {
+    for (const userSpec of ['u\udcff:p', 'u:p\udcff']) {
+      const { code, stderr } = await ours3(['user', 'add', userSpec], {
         endpoints: server.clientUrl,
         environment: patient,
       });

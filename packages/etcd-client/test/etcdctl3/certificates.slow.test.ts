@@ -10,35 +10,35 @@ import type { Ran } from '../support/etcdctl.js';
 import { installed, ourEtcd, realEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcdctl-certificates-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'etcdctl-certificates-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 const { authority, server, issueClient } = issueCertificates({
   authorityName: 'test',
   hosts: ['127.0.0.1'],
   now: systemClock.wallTime(),
 });
-const write = (name: string, text: string): string => {
-  writeFileSync(join(folder, name), text);
-  return join(folder, name);
+const writePem = (name: string, text: string): string => {
+  writeFileSync(join(dir, name), text);
+  return join(dir, name);
 };
 const files = {
-  ca: write('ca', authority),
-  cert: write('server', server.cert),
-  key: write('server-key', server.key),
+  ca: writePem('ca', authority),
+  cert: writePem('server', server.cert),
+  key: writePem('server-key', server.key),
 };
-const own = issueClient('ann');
-const shown = [
+const annPair = issueClient('ann');
+const tlsFlags = [
   `--cacert=${files.ca}`,
-  `--cert=${write('ann', own.cert)}`,
-  `--key=${write('ann-key', own.key)}`,
+  `--cert=${writePem('ann', annPair.cert)}`,
+  `--key=${writePem('ann-key', annPair.key)}`,
 ];
 
 describe.each(installed(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
   'client certificates against %s',
   (program) => {
     let member: RunningServer;
-    const asAnn = (...words: readonly string[]): Promise<Ran> =>
-      ours([...shown, ...words], { endpoints: member.secureUrl, environment: patient });
+    const asAnn = (...args: readonly string[]): Promise<Ran> =>
+      ours([...tlsFlags, ...args], { endpoints: member.secureUrl, environment: patient });
     beforeAll(async () => {
       member = await startServer(program, files);
       for (const line of ['user add root:root', 'user add ann:1', 'auth enable']) {
@@ -49,10 +49,10 @@ describe.each(installed(realEtcd) ? [ourEtcd, realEtcd] : [ourEtcd])(
 
     it("authenticates as --user if given, and otherwise as the certificate's user", async () => {
       const put = await asAnn('--user=root:root', 'put', 'a', '1');
-      const refused = await asAnn('get', 'a');
+      const denied = await asAnn('get', 'a');
 
       expect(put).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
-      expect(refused.stderr).toBe('Error: etcdserver: permission denied\n');
+      expect(denied.stderr).toBe('Error: etcdserver: permission denied\n');
     });
   },
 );

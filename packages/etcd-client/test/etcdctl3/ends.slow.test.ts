@@ -11,22 +11,22 @@ let server: RunningServer;
 beforeAll(async () => void (server = await startServer(ourEtcd)));
 afterAll(() => server.stop());
 
-function begin(...words: readonly string[]) {
+function startCommand(...args: readonly string[]) {
   const variables = { ...patient, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
-  const child = startEtcdctl(words, { PATH: process.env['PATH'] ?? '', ...variables });
-  let shown = '';
-  child.stdout.on('data', (data: Buffer) => (shown += data.toString()));
-  return { child, shown: () => shown, ended: once(child, 'exit') };
+  const child = startEtcdctl(args, { PATH: process.env['PATH'] ?? '', ...variables });
+  let output = '';
+  child.stdout.on('data', (data: Buffer) => (output += data.toString()));
+  return { child, shown: () => output, ended: once(child, 'exit') };
 }
 
 it.each(['SIGINT', 'SIGTERM'] as const)('terminates a watch by re-raising %s', async (signal) => {
-  const { child, shown, ended } = begin('watch', 'w', '--rev', '1');
-  const put = begin('put', 'w', '1');
+  const { child, shown: output, ended: exited } = startCommand('watch', 'w', '--rev', '1');
+  const put = startCommand('put', 'w', '1');
   await put.ended;
-  await until('the change', () => shown().includes('PUT\nw\n1\n'));
+  await until('the change', () => output().includes('PUT\nw\n1\n'));
   child.kill(signal);
 
-  expect(await ended).toEqual([null, signal]);
+  expect(await exited).toEqual([null, signal]);
 });
 
 it.each([
@@ -34,5 +34,5 @@ it.each([
   [['sh', '-c', 'kill -9 $$'], 255],
   [['no-such-program'], 1],
 ])('derives the exit code of lock from its program %j', async (program, code) => {
-  expect(await begin('lock', 'L', '--', ...program).ended).toEqual([code, null]);
+  expect(await startCommand('lock', 'L', '--', ...program).ended).toEqual([code, null]);
 });

@@ -10,9 +10,9 @@ it.each([
   ['\u00ff\u00c3', '"\\xff\\xc3"'],
   [bytes('grün 日本 😀'), bytes('"grün 日本 😀"')],
   [bytes('\u200b'), '"\\u200b"'],
-])('quotes %j as %s, and unquotes it again', (text, written) => {
-  expect(quoted(text)).toBe(written);
-  expect(unquoted(written)).toBe(text);
+])('quotes %j as %s, and unquotes it again', (text, quotedText) => {
+  expect(quoted(text)).toBe(quotedText);
+  expect(unquoted(quotedText)).toBe(text);
 });
 
 it.each(['', 'a', '"a', '"\\q"', '"a"b"'])('does not unquote %j', (text) => {

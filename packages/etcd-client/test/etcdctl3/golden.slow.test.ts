@@ -14,17 +14,17 @@ import type { Golden } from '../support/golden-file.js';
 import { installed, ourEtcd, realEtcd, realEtcdctl, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
-const folder = join(import.meta.dirname, 'golden');
-const updates = process.env['UPDATE_GOLDENS'] === '1';
+const goldenDir = join(import.meta.dirname, 'golden');
+const isUpdating = process.env['UPDATE_GOLDENS'] === '1';
 
 /** Through the JSON gateway, etcd 3.4 returns a hash of its whole database. */
-const notOfEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --rev 99']);
+const skippedOnEtcd34 = new Set(['endpoint hashkv -w json', 'endpoint hashkv --rev 99']);
 
 /** The reason that marks golden results with fields that etcd 3.4 does not provide. */
-const toldBy36 = 'etcdctl 3.6 tells more';
+const needsEtcd36Reason = 'etcdctl 3.6 tells more';
 
 /** Masks the output that varies between servers and between runs. */
-function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
+function maskVolatile({ stdout, stderr, code }: Ran, server: RunningServer | undefined): Ran {
   const mask = (text: string): string =>
     text
       // etcd 3.4 does not report these fields.
@@ -49,7 +49,7 @@ function masked({ stdout, stderr, code }: Ran, server: RunningServer | undefined
       // Column widths depend on the masked values.
       .replace(/^[|+].*/gm, (row) => row.replace(/ {2,}/g, ' ').replace(/-{2,}/g, '-'))
       .replace(/(?<=true \| false \| )\d+ \| \d+ \| \d+/g, '# | # | #')
-      .replace(/(?<=INITIAL_CLUSTER=")[^"]+/, (all) => all.split(',').sort().join(','))
+      .replace(/(?<=INITIAL_CLUSTER=")[^"]+/, (cluster) => cluster.split(',').sort().join(','))
       .replaceAll('\0', '(NUL)')
       // Our help text is worded differently.
       .replace(/^NAME:\n[^]*/, 'HELP\n')
@@ -64,8 +64,8 @@ class Session {
 
   async run(run: typeof ours, line: string, server: RunningServer | undefined): Promise<Ran> {
     const [command = '', input] = line.split(' <');
-    const words = (command.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
-      (word === 'EMPTY' ? '' : word)
+    const args = (command.match(/"[^"]*"|\S+/g) ?? []).map((arg) =>
+      (arg === 'EMPTY' ? '' : arg)
         .replace(/^"(.*)"$/, '$1')
         .replace('PEER', server?.peerUrl ?? '')
         .replace('MEMBER', server?.memberId ?? '')
@@ -73,21 +73,21 @@ class Session {
     );
     const endpoints = server?.clientUrl.replace('http://', '') ?? '127.0.0.1:1';
     // On a busy machine, etcdctl's default timeout of five seconds may be too short.
-    const all = server === undefined ? words : ['--command-timeout=60s', ...words];
-    const ran = await run(all, { endpoints, input: input?.replaceAll('\\n', '\n') ?? '' });
-    this.#lease = /^lease (\w+) granted with TTL\(300s\)/.exec(ran.stdout)?.[1] ?? this.#lease;
-    return masked(ran, server);
+    const argv = server === undefined ? args : ['--command-timeout=60s', ...args];
+    const result = await run(argv, { endpoints, input: input?.replaceAll('\\n', '\n') ?? '' });
+    this.#lease = /^lease (\w+) granted with TTL\(300s\)/.exec(result.stdout)?.[1] ?? this.#lease;
+    return maskVolatile(result, server);
   }
 }
 
 const etcdFound = installed(realEtcd);
 
-describe.each(readdirSync(folder))('%s', (file) => {
-  const goldens = readGoldens(join(folder, file));
+describe.each(readdirSync(goldenDir))('%s', (file) => {
+  const goldens = readGoldens(join(goldenDir, file));
   const isOffline = file === 'unreachable.txt';
-  const servers = updates || (etcdFound && !isOffline) ? [realEtcd] : [];
-  if (!updates) servers.unshift(ourEtcd);
-  const recordedAnew: Golden[] = [];
+  const servers = isUpdating || (etcdFound && !isOffline) ? [realEtcd] : [];
+  if (!isUpdating) servers.unshift(ourEtcd);
+  const newRecordings: Golden[] = [];
 
   describe.each(servers)('against %s', (program) => {
     const session = new Session();
@@ -100,19 +100,20 @@ describe.each(readdirSync(folder))('%s', (file) => {
     it.each(goldens.map((golden) => [golden.line, golden] as const))(
       'etcdctl %s',
       async (line, golden) => {
-        const isOfEtcd34 = !notOfEtcd34.has(line) && golden.ours?.reason !== toldBy36;
-        if (!updates && program === realEtcd && !isOfEtcd34) return;
-        const answer = await session.run(updates ? real : ours, line, server);
+        const worksOnEtcd34 =
+          !skippedOnEtcd34.has(line) && golden.ours?.reason !== needsEtcd36Reason;
+        if (!isUpdating && program === realEtcd && !worksOnEtcd34) return;
+        const result = await session.run(isUpdating ? real : ours, line, server);
 
-        if (updates) recordedAnew.push({ ...golden, recorded: answer });
-        else expect(answer).toEqual(golden.ours?.answer ?? golden.recorded);
+        if (isUpdating) newRecordings.push({ ...golden, recorded: result });
+        else expect(result).toEqual(golden.ours?.answer ?? golden.recorded);
       },
     );
   });
 
   afterAll(() => {
-    if (recordedAnew.length > 0) writeGoldens(join(folder, file), recordedAnew);
+    if (newRecordings.length > 0) writeGoldens(join(goldenDir, file), newRecordings);
   });
 });
 
-if (updates) installed(realEtcdctl);
+if (isUpdating) installed(realEtcdctl);

@@ -11,10 +11,14 @@ it("formats a program's exit status as Go does", () => {
 });
 
 it('formats a failure to start a program as Go does', () => {
-  const failed = (code: string): Error => Object.assign(new Error('it failed'), { code });
+  const errorWithCode = (code: string): Error => Object.assign(new Error('it failed'), { code });
 
-  expect(startFailure('x', failed('ENOENT'))).toBe('exec: "x": executable file not found in $PATH');
-  expect(startFailure('./x', failed('ENOENT'))).toBe('fork/exec ./x: no such file or directory');
-  expect(startFailure('./x', failed('EACCES'))).toBe('fork/exec ./x: permission denied');
-  expect(startFailure('x', failed('E2BIG'))).toBe('fork/exec x: it failed');
+  expect(startFailure('x', errorWithCode('ENOENT'))).toBe(
+    'exec: "x": executable file not found in $PATH',
+  );
+  expect(startFailure('./x', errorWithCode('ENOENT'))).toBe(
+    'fork/exec ./x: no such file or directory',
+  );
+  expect(startFailure('./x', errorWithCode('EACCES'))).toBe('fork/exec ./x: permission denied');
+  expect(startFailure('x', errorWithCode('E2BIG'))).toBe('fork/exec x: it failed');
 });

@@ -7,8 +7,8 @@ import { ourNewerEtcd, startServer } from '../support/servers.js';
 const program = join(import.meta.dirname, '../../bin/etcdctl.js');
 
 it('reports progress before the first write, and omits changes from before the watch', async () => {
-  const often = ['--watch-progress-notify-interval=100ms'];
-  const server = await startServer(ourNewerEtcd, undefined, often);
+  const intervalFlags = ['--watch-progress-notify-interval=100ms'];
+  const server = await startServer(ourNewerEtcd, undefined, intervalFlags);
   onTestFinished(() => server.stop());
   const env = { ETCDCTL_ENDPOINTS: server.clientUrl, ETCDCTL_API: '3' };
   execFileSync(process.execPath, [program, 'put', 'a', 'old'], { env });
@@ -16,7 +16,7 @@ it('reports progress before the first write, and omits changes from before the w
   const watch = spawn(process.execPath, [program, 'watch', 'a', '--progress-notify'], { env });
   onTestFinished(() => void watch.kill('SIGKILL'));
   let printed = '';
-  watch.stdout.on('data', (piece) => (printed += String(piece)));
+  watch.stdout.on('data', (chunk) => (printed += String(chunk)));
   await expect.poll(() => printed).toContain('progress notify');
   execFileSync(process.execPath, [program, 'put', 'a', 'new'], { env });
   await expect.poll(() => printed).toContain('new');

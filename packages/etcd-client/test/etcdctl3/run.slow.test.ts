@@ -15,32 +15,32 @@ import { ourEtcd, startServer } from '../support/servers.js';
 import type { RunningServer } from '../support/servers.js';
 
 let server: RunningServer;
-const folder = mkdtempSync(join(tmpdir(), 'corral-etcdctl3-'));
+const dir = mkdtempSync(join(tmpdir(), 'corral-etcdctl3-'));
 beforeAll(async () => (server = await startServer(ourEtcd)));
 afterAll(async () => {
   await server.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
-const etcdctl = (...words: readonly string[]): Promise<Ran> =>
-  ours(words, { endpoints: server.clientUrl });
+const etcdctl = (...args: readonly string[]): Promise<Ran> =>
+  ours(args, { endpoints: server.clientUrl });
 
-type Running = {
+type RunningCommand = {
   readonly shown: () => string;
   readonly stop: () => void;
   readonly ended: Promise<number>;
 };
 
 /** Starts a long-running command. It receives `lines` on standard input, which then stays open. */
-function begin(
-  words: readonly string[],
+function startCommand(
+  args: readonly string[],
   { lines = [], runProgram }: { lines?: readonly string[]; runProgram?: Io['runProgram'] } = {},
-): Running {
+): RunningCommand {
   const interrupted = new AbortController();
-  let shown = '';
+  let output = '';
   const io: Io = {
-    stdout: (text) => void (shown += Buffer.from(text as string).toString()),
-    stderr: (text) => void (shown += text),
+    stdout: (text) => void (output += Buffer.from(text as string).toString()),
+    stderr: (text) => void (output += text),
     readInput: () => Promise.resolve(''),
     readLine: () => Promise.resolve(''),
     readPassword: () => Promise.resolve(''),
@@ -52,13 +52,13 @@ function begin(
     signal: interrupted.signal,
     runProgram: runProgram ?? (() => Promise.resolve(0)),
   };
-  const ended = runEtcdctl3(words, io);
-  return { shown: () => shown, stop: () => interrupted.abort(), ended };
+  const exitCode = runEtcdctl3(args, io);
+  return { shown: () => output, stop: () => interrupted.abort(), ended: exitCode };
 }
 
 it('filters get results by create and mod revision', async () => {
   const json = await etcdctl('put', 'rev/a', '1', '-w', 'json');
-  const first = Number(/"revision":(\d+)/.exec(json.stdout)?.[1]);
+  const firstRevision = Number(/"revision":(\d+)/.exec(json.stdout)?.[1]);
   await etcdctl('put', 'rev/b', '1');
   await etcdctl('put', 'rev/a', '2');
   const keys = async (flag: string): Promise<string> =>
@@ -66,10 +66,10 @@ it('filters get results by create and mod revision', async () => {
       .replaceAll('\n', ' ')
       .trim();
 
-  expect(await keys(`--max-create-rev=${first}`)).toBe('rev/a');
-  expect(await keys(`--min-create-rev=${first + 1}`)).toBe('rev/b');
-  expect(await keys(`--max-mod-rev=${first + 1}`)).toBe('rev/b');
-  expect(await keys(`--min-mod-rev=${first + 2}`)).toBe('rev/a');
+  expect(await keys(`--max-create-rev=${firstRevision}`)).toBe('rev/a');
+  expect(await keys(`--min-create-rev=${firstRevision + 1}`)).toBe('rev/b');
+  expect(await keys(`--max-mod-rev=${firstRevision + 1}`)).toBe('rev/b');
+  expect(await keys(`--min-mod-rev=${firstRevision + 2}`)).toBe('rev/a');
 });
 
 describe('watch', () => {
@@ -78,7 +78,7 @@ describe('watch', () => {
     const json = await etcdctl('get', 'w/a', '-w', 'json');
     const [, revision = ''] = /"mod_revision":(\d+)/.exec(json.stdout) ?? [];
     await etcdctl('del', 'w/a');
-    const watch = begin(['watch', '--prefix', 'w/', '--rev', revision, '--prev-kv']);
+    const watch = startCommand(['watch', '--prefix', 'w/', '--rev', revision, '--prev-kv']);
     await until('two changes', () => watch.shown().includes('DELETE\nw/a\n1\nw/a\n\n'));
     watch.stop();
 
@@ -87,19 +87,19 @@ describe('watch', () => {
   });
 
   it('runs a program for each change, and exits when the program fails', async () => {
-    const ran: unknown[] = [];
-    const words = ['watch', 'x', '--rev=1', '--', 'program', '--flag'];
-    const watch = begin(words, {
+    const invocations: unknown[] = [];
+    const args = ['watch', 'x', '--rev=1', '--', 'program', '--flag'];
+    const watch = startCommand(args, {
       runProgram: (program, { variables }) => {
-        ran.push([program, variables?.['ETCD_WATCH_KEY'], variables?.['ETCD_WATCH_VALUE']]);
-        return Promise.resolve(ran.length - 1);
+        invocations.push([program, variables?.['ETCD_WATCH_KEY'], variables?.['ETCD_WATCH_VALUE']]);
+        return Promise.resolve(invocations.length - 1);
       },
     });
     await etcdctl('put', 'x', 'a"b');
     await etcdctl('put', 'x', 'ü');
 
     expect(await watch.ended).toBe(1);
-    expect(ran).toEqual([
+    expect(invocations).toEqual([
       [['program', '--flag'], '"x"', '"a\\"b"'],
       [['program', '--flag'], '"x"', '"ü"'],
     ]);
@@ -109,7 +109,7 @@ describe('watch', () => {
   it('reads several watch commands in interactive mode', async () => {
     await etcdctl('put', 'i/a', '1');
     const lines = ['watch i/a --rev 1', 'what', 'watch --prefix i/b --rev 1', 'watch'];
-    const watch = begin(['watch', '-i'], { lines });
+    const watch = startCommand(['watch', '-i'], { lines });
     await etcdctl('put', 'i/b1', '2');
     await until('both watches', () => watch.shown().includes('PUT\ni/b1\n2\n'));
     await until('the first watch', () => watch.shown().includes('PUT\ni/a\n1\n'));
@@ -150,56 +150,61 @@ describe('watch', () => {
       { ETCDCTL_WATCH_RANGE_END: 'b' },
       'ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END="b"',
     ],
-  ])('rejects %s with environment %o', async (words, environment, why) => {
-    const ran = await ours(words, { endpoints: server.clientUrl, environment });
+  ])('rejects %s with environment %o', async (args, environment, reason) => {
+    const result = await ours(args, { endpoints: server.clientUrl, environment });
 
-    expect(ran).toEqual({ stdout: '', stderr: `Error: ${why}\n`, code: 128 });
+    expect(result).toEqual({ stdout: '', stderr: `Error: ${reason}\n`, code: 128 });
   });
 });
 
 it('sends downgrade requests and reports why a downgrade is rejected', async () => {
   const lines = ['validate 3.5', 'enable 3.x', 'cancel', 'validate'];
-  const [older, none, cancelled, nothing] = await Promise.all(
+  const [olderVersion, malformedVersion, canceled, missingVersion] = await Promise.all(
     lines.map((line) => etcdctl('downgrade', ...line.split(' '), '--max-request-bytes=9')),
   );
 
-  expect(older?.stderr).toBe('Error: etcdserver: invalid downgrade target version\n');
-  expect(none?.stderr).toBe('Error: etcdserver: wrong downgrade target version format\n');
-  expect(cancelled?.stdout).toBe('Downgrade cancel success, cluster version 3.6\n');
-  expect(nothing).toMatchObject({ code: 128, stderr: 'Error: TARGET_VERSION not provided\n' });
+  expect(olderVersion?.stderr).toBe('Error: etcdserver: invalid downgrade target version\n');
+  expect(malformedVersion?.stderr).toBe(
+    'Error: etcdserver: wrong downgrade target version format\n',
+  );
+  expect(canceled?.stdout).toBe('Downgrade cancel success, cluster version 3.6\n');
+  expect(missingVersion).toMatchObject({
+    code: 128,
+    stderr: 'Error: TARGET_VERSION not provided\n',
+  });
 });
 
 describe('lock', () => {
   it('has one holder at a time, and is released when the program exits', async () => {
-    const first = begin(['lock', 'L']);
+    const first = startCommand(['lock', 'L']);
     await until('the lock', () => first.shown().startsWith('L/'));
-    const ran: (string | undefined)[] = [];
-    const second = begin(['lock', 'L', '--', 'sh', '-c', 'x'], {
-      runProgram: (words, { variables }) => {
-        ran.push(...words, variables?.['ETCD_LOCK_KEY']);
+    const invocations: (string | undefined)[] = [];
+    const second = startCommand(['lock', 'L', '--', 'sh', '-c', 'x'], {
+      runProgram: (args, { variables }) => {
+        invocations.push(...args, variables?.['ETCD_LOCK_KEY']);
         return Promise.resolve(3);
       },
     });
-    const keys = async (): Promise<number> =>
+    const countKeys = async (): Promise<number> =>
       (await etcdctl('get', '--prefix', 'L/', '--keys-only')).stdout.match(/L\//g)?.length ?? 0;
-    await until('the queue', async () => (await keys()) === 2);
-    const early = [...ran];
+    await until('the queue', async () => (await countKeys()) === 2);
+    const invocationsWhileHeld = [...invocations];
     first.stop();
 
     expect([await first.ended, await second.ended]).toEqual([0, 3]);
-    expect(early).toEqual([]);
-    expect(ran).toEqual(['sh', '-c', 'x', expect.stringMatching(/^L\/[0-9a-f]+$/)]);
+    expect(invocationsWhileHeld).toEqual([]);
+    expect(invocations).toEqual(['sh', '-c', 'x', expect.stringMatching(/^L\/[0-9a-f]+$/)]);
     expect(second.shown()).toBe('Error: exit status 3\n');
-    expect(await keys()).toBe(0);
+    expect(await countKeys()).toBe(0);
   });
 
   it.each([
     ['lock', 'M'],
     ['elect', 'M', 'two'],
-  ])('reports "context canceled" when %s is interrupted while waiting', async (...words) => {
-    const first = begin(words);
+  ])('reports "context canceled" when %s is interrupted while waiting', async (...args) => {
+    const first = startCommand(args);
     await until('the first holder', () => first.shown().startsWith('M/'));
-    const second = begin(words);
+    const second = startCommand(args);
     await until('the queue', async () => {
       return (await etcdctl('get', '--prefix', 'M/', '-w', 'json')).stdout.includes('"count":2');
     });
@@ -214,16 +219,16 @@ describe('lock', () => {
 
 describe('elect', () => {
   it('prints each new leader to listeners', async () => {
-    const listener = begin(['elect', '-l', 'E']);
-    const first = begin(['elect', 'E', 'one']);
-    const both = (name: string, one: Running): Promise<void> =>
+    const listener = startCommand(['elect', '-l', 'E']);
+    const first = startCommand(['elect', 'E', 'one']);
+    const waitForLeader = (name: string, candidate: RunningCommand): Promise<void> =>
       until(`leader ${name}`, () => {
-        return [one, listener].every((running) => running.shown().includes(`\n${name}\n`));
+        return [candidate, listener].every((running) => running.shown().includes(`\n${name}\n`));
       });
-    await both('one', first);
-    const second = begin(['elect', 'E', 'two']);
+    await waitForLeader('one', first);
+    const second = startCommand(['elect', 'E', 'two']);
     first.stop();
-    await both('two', second);
+    await waitForLeader('two', second);
     second.stop();
     listener.stop();
 
@@ -234,7 +239,7 @@ describe('elect', () => {
 
 describe('snapshot', () => {
   it('saves a complete snapshot and reports its status', async () => {
-    const path = join(folder, 'snapshot.db');
+    const path = join(dir, 'snapshot.db');
     await etcdctl('put', 's', '1');
     const saved = await etcdctl('snapshot', 'save', path);
     const status = await etcdctl('snapshot', 'status', path, '-w', 'json');
@@ -250,7 +255,7 @@ describe('snapshot', () => {
     const { url } = await fakeMember((response, { path }) => {
       if (path === '/v3/maintenance/snapshot') response.writeHead(200).flushHeaders();
     });
-    const path = join(folder, 'cut.db');
+    const path = join(dir, 'cut.db');
     const saved = await ours(['snapshot', 'save', path], { endpoints: url });
 
     expect(saved.code).toBe(5);
@@ -259,27 +264,29 @@ describe('snapshot', () => {
   });
 
   it('rejects saving from several endpoints, and the status of a missing file', async () => {
-    const twice = `${server.clientUrl},${server.clientUrl}`;
-    const many = await ours(['snapshot', 'save', join(folder, 'x')], { endpoints: twice });
+    const twoEndpoints = `${server.clientUrl},${server.clientUrl}`;
+    const multiEndpointSave = await ours(['snapshot', 'save', join(dir, 'x')], {
+      endpoints: twoEndpoints,
+    });
 
-    expect(many.code).toBe(5);
-    expect(many.stderr).toContain('one selected node');
-    expect(await etcdctl('snapshot', 'status', join(folder, 'none'))).toMatchObject({
+    expect(multiEndpointSave.code).toBe(5);
+    expect(multiEndpointSave.stderr).toContain('one selected node');
+    expect(await etcdctl('snapshot', 'status', join(dir, 'none'))).toMatchObject({
       code: 1,
-      stderr: `Error: stat ${join(folder, 'none')}: no such file or directory\n`,
+      stderr: `Error: stat ${join(dir, 'none')}: no such file or directory\n`,
     });
   });
 });
 
 it('copies existing keys and later changes with make-mirror', async () => {
   await etcdctl('put', 'from/a', '1');
-  const words = ['make-mirror', server.clientUrl, '--prefix', 'from/', '--dest-prefix', 'to/'];
-  const mirror = begin(words);
-  const copied = async (): Promise<string> =>
+  const args = ['make-mirror', server.clientUrl, '--prefix', 'from/', '--dest-prefix', 'to/'];
+  const mirror = startCommand(args);
+  const readDestination = async (): Promise<string> =>
     (await etcdctl('get', '--prefix', 'to/')).stdout.replaceAll('\n', ' ');
-  const untilCopied = (wanted: string): Promise<void> =>
-    until(wanted, async () => (await copied()) === wanted);
-  await untilCopied('to/a 1 ');
+  const waitForCopy = (expected: string): Promise<void> =>
+    until(expected, async () => (await readDestination()) === expected);
+  await waitForCopy('to/a 1 ');
   // Deleting these keys at once yields more changes than fit into one transaction.
   for (const half of ['x', 'y']) {
     const puts = Array.from({ length: 65 }, (_, i) => `put from/a/${half}${i} 1\n`).join('');
@@ -287,7 +294,7 @@ it('copies existing keys and later changes with make-mirror', async () => {
   }
   await etcdctl('put', 'from/b', '2');
   await etcdctl('del', '--prefix', 'from/a');
-  await untilCopied('to/b 2 ');
+  await waitForCopy('to/b 2 ');
   mirror.stop();
 
   expect(await mirror.ended).toBe(130);
@@ -306,24 +313,24 @@ it('prints the encoded message with -w protobuf', async () => {
 });
 
 it('reports that a cluster does not serve the v3 API', async () => {
-  const old = await fakeMember((response, { path }) => {
+  const v2OnlyMember = await fakeMember((response, { path }) => {
     if (path === '/version') sendJson(response, 200, { etcdserver: '2.3.8' });
     else response.writeHead(404).end('404 page not found\n');
   });
-  const { host, port } = new URL(old.url);
+  const { host, port } = new URL(v2OnlyMember.url);
   const endpoints = `${host},localhost:${port}`;
-  const ran = await ours(['put', 'a', '1'], { endpoints });
+  const result = await ours(['put', 'a', '1'], { endpoints });
 
-  expect(ran.code).toBe(1);
-  expect(ran.stderr).toMatch(
+  expect(result.code).toBe(1);
+  expect(result.stderr).toMatch(
     /^Error: it does not serve the v3 API: start it with --enable-v3.*\n$/,
   );
 });
 
 it('evaluates throughput, the slowest write and the standard deviation in check perf', () => {
-  const even = Array.from({ length: 60 * 150 }, () => 0.01);
+  const uniformLatencies = Array.from({ length: 60 * 150 }, () => 0.01);
 
-  expect(judge(even, 150)).toEqual([
+  expect(judge(uniformLatencies, 150)).toEqual([
     { ok: true, text: 'Throughput is 150 writes/s' },
     { ok: true, text: 'Slowest request took 0.010000s' },
     { ok: true, text: 'Stddev is 0.000000s' },

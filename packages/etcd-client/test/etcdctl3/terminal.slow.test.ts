@@ -10,47 +10,48 @@ const [ctrlC, ctrlD, ctrlU, backspace] = ['\x03', '\x04', '\x15', '\x7f'];
 
 describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   let server: RunningServer;
-  const ran = (...words: string[]): ReturnType<typeof ours3> =>
-    ours3(words, { endpoints: server.clientUrl, environment: patient });
-  const etcdctl = (...words: string[]): ReturnType<typeof ours3> => ran('--user=root:r', ...words);
+  const runAnonymously = (...args: string[]): ReturnType<typeof ours3> =>
+    ours3(args, { endpoints: server.clientUrl, environment: patient });
+  const etcdctl = (...args: string[]): ReturnType<typeof ours3> =>
+    runAnonymously('--user=root:r', ...args);
   beforeAll(async () => {
     server = await startServer(ourEtcd);
-    await ran('user', 'add', 'root:r');
-    await ran('auth', 'enable');
+    await runAnonymously('user', 'add', 'root:r');
+    await runAnonymously('auth', 'enable');
   });
   afterAll(() => server.stop());
 
-  const typed = (
+  const runTyping = (
     line: string,
-    answers: readonly (readonly [string, string])[],
+    dialog: readonly (readonly [string, string])[],
     api = '3',
   ): Promise<AtTerminal> => {
     const variables = { ...patient, ETCDCTL_API: api, ETCDCTL_ENDPOINTS: server.clientUrl };
-    return atTerminal(line.split(' '), answers, variables);
+    return atTerminal(line.split(' '), dialog, variables);
   };
   const asRoot = '--user=root:r';
-  const first = 'Password of u: ';
-  const again = 'again for confirmation: ';
-  const prompts = `${first}\nType password of u ${again}\n`;
+  const firstPrompt = 'Password of u: ';
+  const confirmPrompt = 'again for confirmation: ';
+  const prompts = `${firstPrompt}\nType password of u ${confirmPrompt}\n`;
 
   it.each<[string, string, [string, string][], string, string]>([
     [
       'a password',
       '',
       [
-        [first, 'secret\r'],
-        [again, 'secret\r'],
+        [firstPrompt, 'secret\r'],
+        [confirmPrompt, 'secret\r'],
       ],
       prompts,
       'secret',
     ],
-    ['a password that is typed ahead', '', [[first, 'secret\rsecret\r']], prompts, 'secret'],
+    ['a password that is typed ahead', '', [[firstPrompt, 'secret\rsecret\r']], prompts, 'secret'],
     [
       'a password with line editing',
       '',
       [
-        [first, `x${ctrlU}secrex${backspace}t\r`],
-        [again, 'secret\r'],
+        [firstPrompt, `x${ctrlU}secrex${backspace}t\r`],
+        [confirmPrompt, 'secret\r'],
       ],
       prompts,
       'secret',
@@ -59,8 +60,8 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
       'a password with spaces and non-ASCII letters',
       '',
       [
-        [first, ' a ü \r'],
-        [again, 'a ü\r'],
+        [firstPrompt, ' a ü \r'],
+        [confirmPrompt, 'a ü\r'],
       ],
       prompts,
       'a ü',
@@ -72,13 +73,13 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
       'secret\n',
       'secret',
     ],
-  ])('accepts %s in user add', async (_, flag, answers, shown, password) => {
+  ])('accepts %s in user add', async (_, flag, dialog, expectedOutput, password) => {
     const line = `${asRoot} user add u ${flag}`.trim();
-    const added = await typed(line, answers);
-    const asUser = await ran('--user=u', `--password=${password}`, 'get', 'a');
+    const added = await runTyping(line, dialog);
+    const asUser = await runAnonymously('--user=u', `--password=${password}`, 'get', 'a');
     await etcdctl('user', 'delete', 'u');
 
-    expect(added).toEqual({ shown: `${shown}User u created\n`, code: 0 });
+    expect(added).toEqual({ shown: `${expectedOutput}User u created\n`, code: 0 });
     expect(asUser.stderr).toContain('permission denied');
   });
 
@@ -86,19 +87,19 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
     ['an empty line', '\r', 128, 'Error: empty password\n'],
     ['end of input', ctrlD, 128, 'Error: empty password\n'],
     ['Ctrl-C', `abc${ctrlC}`, 130, ''],
-  ])('creates no user after %s', async (_, keys, code, said) => {
-    const added = await typed(`${asRoot} user add none`, [['Password of none: ', keys]]);
+  ])('creates no user after %s', async (_, keys, code, expectedError) => {
+    const added = await runTyping(`${asRoot} user add none`, [['Password of none: ', keys]]);
 
-    expect(added).toEqual({ shown: `Password of none: \n${said}`, code });
+    expect(added).toEqual({ shown: `Password of none: \n${expectedError}`, code });
     expect((await etcdctl('user', 'list')).stdout).toBe('root\n');
   });
 
   it('prompts for the passwords of user passwd and --user', async () => {
     await etcdctl('user', 'add', 'p:1');
-    const changed = await typed('--user=root user passwd p --interactive=false', [
+    const changed = await runTyping('--user=root user passwd p --interactive=false', [
       ['Password: ', 'r\r2\r'],
     ]);
-    const asUser = await typed('--user=p get a', [['Password: ', '2\r']]);
+    const asUser = await runTyping('--user=p get a', [['Password: ', '2\r']]);
     await etcdctl('user', 'delete', 'p');
 
     expect(changed).toEqual({ shown: 'Password: \nPassword updated\n', code: 0 });
@@ -106,22 +107,22 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
   });
 
   it('reads the value of put until Ctrl-D', async () => {
-    const put = await typed(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
+    const put = await runTyping(`${asRoot} put v`, [['', `one\rtwo\r${ctrlD}`]]);
 
     expect(put.shown).toContain('OK\n');
     expect((await etcdctl('get', 'v')).stdout).toBe('v\none\ntwo\n\n');
   });
 
   it('starts txn -i after a password prompt', async () => {
-    const done = await typed('--user=root txn -i', [
+    const result = await runTyping('--user=root txn -i', [
       ['Password: ', 'r\r'],
       ['compares:', '\r'],
       ['success requests', 'put t 1\r\r'],
       ['failure requests', '\r'],
     ]);
 
-    expect(done.code).toBe(0);
-    expect(done.shown).toContain('SUCCESS\n\nOK\n');
+    expect(result.code).toBe(0);
+    expect(result.shown).toContain('SUCCESS\n\nOK\n');
   });
 
   it.each<[string, [string, string][], string]>([
@@ -134,14 +135,14 @@ describe.runIf(hasTerminals())('etcdctl in a terminal', () => {
       ],
       '\n^C',
     ],
-  ])('exits %s on Ctrl-C', async (line, answers, shown) => {
-    const ended = await typed(`${asRoot} ${line}`, answers);
+  ])('exits %s on Ctrl-C', async (line, dialog, expectedOutput) => {
+    const result = await runTyping(`${asRoot} ${line}`, dialog);
 
-    expect(ended).toEqual({ shown: expect.stringContaining(shown) as string, code: 130 });
+    expect(result).toEqual({ shown: expect.stringContaining(expectedOutput) as string, code: 130 });
   });
 
   it('prompts for a password in the v2 user add', async () => {
-    const added = await typed(
+    const added = await runTyping(
       '--total-timeout=60s --timeout=60s --username=root:r user add w',
       [['New password: ', ' a b \r']],
       '2',

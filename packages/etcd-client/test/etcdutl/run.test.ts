@@ -8,9 +8,9 @@ import type { StoredRevision } from '@corral/etcd3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runEtcdutl } from '../../src/etcdutl/run.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcdutl-'));
-afterAll(() => rmSync(folder, { recursive: true }));
-const database = join(folder, 'saved.db');
+const dir = mkdtempSync(join(tmpdir(), 'etcdutl-'));
+afterAll(() => rmSync(dir, { recursive: true }));
+const database = join(dir, 'saved.db');
 
 /**
  * Writes a database in which `a` is put at revisions 2 and 4, and `b` is put at 3 and deleted at 5.
@@ -27,19 +27,19 @@ beforeAll(() => {
   writeFileSync(database, Buffer.concat([...file.chunks()]));
 });
 
-async function run(...words: readonly string[]) {
-  const started: (readonly string[])[] = [];
+async function run(...args: readonly string[]) {
+  const invocations: (readonly string[])[] = [];
   let stdout = '';
   let stderr = '';
-  const code = await runEtcdutl(words, {
+  const code = await runEtcdutl(args, {
     stdout: (text) => void (stdout += Buffer.from(text as string).toString()),
     stderr: (text) => void (stderr += text),
-    runProgram: (given) => {
-      started.push(given);
+    runProgram: (argv) => {
+      invocations.push(argv);
       return Promise.resolve(0);
     },
   });
-  return { code, stdout, stderr, started };
+  return { code, stdout, stderr, started: invocations };
 }
 
 describe('etcdutl', () => {
@@ -52,14 +52,16 @@ describe('etcdutl', () => {
   });
 
   it('hashes the whole history, or up to a revision', async () => {
-    const [all, before] = await Promise.all([
+    const [fullHash, partialHash] = await Promise.all([
       run('hashkv', database, '--write-out=json'),
       run('hashkv', '--rev=4', database),
     ]);
 
-    expect(JSON.parse(all.stdout)).toMatchObject({ hashRevision: 5, compactRevision: 3 });
-    expect(before.stdout).toMatch(/^\d+, 4, 3\n$/);
-    expect(before.stdout).not.toContain(String((JSON.parse(all.stdout) as { hash: number }).hash));
+    expect(JSON.parse(fullHash.stdout)).toMatchObject({ hashRevision: 5, compactRevision: 3 });
+    expect(partialHash.stdout).toMatch(/^\d+, 4, 3\n$/);
+    expect(partialHash.stdout).not.toContain(
+      String((JSON.parse(fullHash.stdout) as { hash: number }).hash),
+    );
     expect(await run('hashkv', database, '--rev', '2')).toMatchObject({
       code: 1,
       stderr: 'Error: mvcc: required revision has been compacted\n',
@@ -68,9 +70,18 @@ describe('etcdutl', () => {
   });
 
   it("restores a snapshot by running the store's executable", async () => {
-    const { code, started } = await run('snapshot', 'restore', 'x.db', '--data-dir', 'new');
+    const { code, started: invocations } = await run(
+      'snapshot',
+      'restore',
+      'x.db',
+      '--data-dir',
+      'new',
+    );
 
-    expect([code, started]).toEqual([0, [['etcd2', 'restore', '--data-dir=new', '--', 'x.db']]]);
+    expect([code, invocations]).toEqual([
+      0,
+      [['etcd2', 'restore', '--data-dir=new', '--', 'x.db']],
+    ]);
   });
 
   it('adds nothing to the error that a failed restore has printed', async () => {
@@ -85,35 +96,55 @@ describe('etcdutl', () => {
   });
 
   it.each([
-    [['snapshot', 'status'], folder, 'it is a directory'],
-    [['hashkv'], folder, 'it is a directory'],
+    [['snapshot', 'status'], dir, 'it is a directory'],
+    [['hashkv'], dir, 'it is a directory'],
     [['snapshot', 'status'], '/dev/zero', 'it is not a regular file'],
-  ])('explains that %j needs a regular file', async (words, path, why) => {
-    expect(await run(...words, path)).toMatchObject({
+  ])('explains that %j needs a regular file', async (args, path, reason) => {
+    expect(await run(...args, path)).toMatchObject({
       code: 1,
-      stderr: `Error: Cannot read ${path} as an etcd database: ${why}.\n`,
+      stderr: `Error: Cannot read ${path} as an etcd database: ${reason}.\n`,
     });
   });
 
   it('explains why a data directory is not defragmented or migrated', async () => {
-    const [own, real, none] = ['own', 'real', 'none'].map((name) => join(folder, name));
-    mkdirSync(join(own!, 'member/wal'), { recursive: true });
-    mkdirSync(join(real!, 'member/snap'), { recursive: true });
-    writeFileSync(join(real!, 'member/snap/db'), '');
-    const on = async (command: string, data: string | undefined, ...more: readonly string[]) => {
-      const { code, stderr } = await run(command, '--data-dir', data ?? '', ...more);
+    const [corralDir, etcdDir, missingDir] = ['own', 'real', 'none'].map((name) => join(dir, name));
+    mkdirSync(join(corralDir!, 'member/wal'), { recursive: true });
+    mkdirSync(join(etcdDir!, 'member/snap'), { recursive: true });
+    writeFileSync(join(etcdDir!, 'member/snap/db'), '');
+    const runOnDataDir = async (
+      command: string,
+      dataDir: string | undefined,
+      ...extraArgs: readonly string[]
+    ) => {
+      const { code, stderr } = await run(command, '--data-dir', dataDir ?? '', ...extraArgs);
       return `${code} ${stderr}`;
     };
     const target = ['--target-version', '3.6'];
 
-    expect(await on('defrag', own)).toMatch(/^0 .*own does not need defragmentation/);
-    expect(await on('defrag', real)).toMatch(/^1 Error: Failed to .* belongs to a real etcd/);
-    expect(await on('defrag', none)).toMatch(/^1 Error: .*none\/member\/snap\/db: no such file/);
-    expect(await on('migrate', own, ...target)).toMatch(/^1 Error: .*own contains Corral data/);
-    expect(await on('migrate', real, ...target)).toMatch(/^1 Error: .* of a real etcd/);
-    expect(await on('migrate', own)).toMatch(/^1 Error: required flag\(s\) "target-version"/);
-    expect(await on('migrate', own, '--target-version=3.4')).toMatch(/^128 .*Minimal "3.5"/);
-    expect(await on('migrate', own, '--target-version=3')).toMatch(/^128 .*expected "X.Y"/);
+    expect(await runOnDataDir('defrag', corralDir)).toMatch(
+      /^0 .*own does not need defragmentation/,
+    );
+    expect(await runOnDataDir('defrag', etcdDir)).toMatch(
+      /^1 Error: Failed to .* belongs to a real etcd/,
+    );
+    expect(await runOnDataDir('defrag', missingDir)).toMatch(
+      /^1 Error: .*none\/member\/snap\/db: no such file/,
+    );
+    expect(await runOnDataDir('migrate', corralDir, ...target)).toMatch(
+      /^1 Error: .*own contains Corral data/,
+    );
+    expect(await runOnDataDir('migrate', etcdDir, ...target)).toMatch(
+      /^1 Error: .* of a real etcd/,
+    );
+    expect(await runOnDataDir('migrate', corralDir)).toMatch(
+      /^1 Error: required flag\(s\) "target-version"/,
+    );
+    expect(await runOnDataDir('migrate', corralDir, '--target-version=3.4')).toMatch(
+      /^128 .*Minimal "3.5"/,
+    );
+    expect(await runOnDataDir('migrate', corralDir, '--target-version=3')).toMatch(
+      /^128 .*expected "X.Y"/,
+    );
   });
 
   it.each([
@@ -126,12 +157,12 @@ describe('etcdutl', () => {
       /^Error: unknown command "defrak" for "etcdutl"\n\nDid you mean this\?\n\tdefrag/,
     ],
     [['hashkv', '--no'], 1, /^Error: unknown flag: --no\nNAME:\n\thashkv - /],
-  ])('rejects %j', async (words, code, stderr) => {
-    const ran = await run(...words);
+  ])('rejects %j', async (args, code, stderr) => {
+    const result = await run(...args);
 
-    expect(ran.code).toBe(code);
-    if (typeof stderr === 'string') expect(ran.stderr).toBe(stderr);
-    else expect(ran.stderr).toMatch(stderr);
+    expect(result.code).toBe(code);
+    if (typeof stderr === 'string') expect(result.stderr).toBe(stderr);
+    else expect(result.stderr).toMatch(stderr);
   });
 
   it('prints its help and its version', async () => {

@@ -19,7 +19,10 @@ export function client3(endpoints: readonly string[], options: Options = {}): Et
   return etcd;
 }
 
-export async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const attempt = async (): Promise<true | undefined> => ((await isSo()) ? true : undefined);
-  await poll(attempt, { clock: systemClock, what, timeoutMs: 30_000 });
+export async function until(
+  description: string,
+  condition: () => boolean | Promise<boolean>,
+): Promise<void> {
+  const attempt = async (): Promise<true | undefined> => ((await condition()) ? true : undefined);
+  await poll(attempt, { clock: systemClock, what: description, timeoutMs: 30_000 });
 }

@@ -26,27 +26,30 @@ export type RunOptions = {
 /** On a busy machine, etcdctl's default timeouts of a few seconds may be too short. */
 export const patient = { ETCDCTL_COMMAND_TIMEOUT: '60s', ETCDCTL_DIAL_TIMEOUT: '60s' };
 
-export type Runner = (words: readonly string[], options?: RunOptions) => Promise<Ran>;
+export type Runner = (args: readonly string[], options?: RunOptions) => Promise<Ran>;
 
 /** Runs our v2 etcdctl. */
-export const ours = runnerOf(runEtcdctl);
+export const ours = inProcessRunner(runEtcdctl);
 /** Runs our v2 etcdctl as if ETCDCTL_API were unset, and strips the warnings about the other API. */
-export const oursOnBoth: Runner = async (words, options) => {
-  const ran = await runnerOf((all, io) => runEtcdctl(all, { ...io, isFree: true }))(words, options);
-  return { ...ran, stderr: ran.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
+export const oursOnBoth: Runner = async (args, options) => {
+  const result = await inProcessRunner((argv, io) => runEtcdctl(argv, { ...io, isFree: true }))(
+    args,
+    options,
+  );
+  return { ...result, stderr: result.stderr.replace(/^Warning: .*\n( {2}.*\n)*/gm, '') };
 };
 export const real = realRunner('2');
 /** Runs our v3 etcdctl. */
-export const ours3 = runnerOf(runEtcdctl3);
+export const ours3 = inProcessRunner(runEtcdctl3);
 export const real3 = realRunner('3');
 
 /** Starts our etcdctl as a process with piped standard input and output. It is killed when the test ends. */
 export function startEtcdctl(
-  words: readonly string[],
+  args: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): ChildProcessByStdio<Writable, Readable, null> {
   const program = join(import.meta.dirname, '../../bin/etcdctl.js');
-  const child = spawn(process.execPath, [program, ...words], {
+  const child = spawn(process.execPath, [program, ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: environment,
   });
@@ -54,13 +57,13 @@ export function startEtcdctl(
   return child;
 }
 
-function runnerOf(run: (words: readonly string[], io: Io) => Promise<number>): Runner {
-  return async (words, { endpoints, input, environment, resolveSrv, ...options } = {}) => {
+function inProcessRunner(run: (args: readonly string[], io: Io) => Promise<number>): Runner {
+  return async (args, { endpoints, input, environment, resolveSrv, ...options } = {}) => {
     const output: Buffer[] = [];
     let stderr = '';
     const stdout = (text: string | Uint8Array): void =>
       void output.push(Buffer.from(text as string));
-    const code = await run(words, {
+    const code = await run(args, {
       stdout: options.stdout ?? stdout,
       stderr: (text) => void (stderr += text),
       readInput: () => Promise.resolve(input ?? ''),
@@ -84,8 +87,8 @@ function runnerOf(run: (words: readonly string[], io: Io) => Promise<number>): R
 }
 
 function realRunner(api: '2' | '3'): Runner {
-  return async (words, { endpoints = '', input = '', environment } = {}) => {
-    const child = spawn(realEtcdctl, words, {
+  return async (args, { endpoints = '', input = '', environment } = {}) => {
+    const child = spawn(realEtcdctl, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: {
         // The real etcdctl runs stty before it prompts for a password.
@@ -103,7 +106,9 @@ function realRunner(api: '2' | '3'): Runner {
     child.stdin.on('error', () => undefined);
     child.stdin.end(input);
     const [code] = (await once(child, 'close')) as [number | null];
-    const [said, complained] = [stdout, stderr].map((chunks) => Buffer.concat(chunks).toString());
-    return { stdout: said ?? '', stderr: complained ?? '', code: code ?? -1 };
+    const [stdoutText, stderrText] = [stdout, stderr].map((chunks) =>
+      Buffer.concat(chunks).toString(),
+    );
+    return { stdout: stdoutText ?? '', stderr: stderrText ?? '', code: code ?? -1 };
   };
 }

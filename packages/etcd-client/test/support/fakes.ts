@@ -28,7 +28,7 @@ export type FakeMember = {
   dropConnections(): void;
 };
 
-async function listening(
+async function listenOnLoopback(
   server: Server,
 ): Promise<{ url: string; sockets: Set<Socket>; count: () => number }> {
   const sockets = new Set<Socket>();
@@ -52,23 +52,25 @@ async function listening(
 
 /** Starts a server that reads each complete request and then calls `respond`. */
 export async function fakeMember(
-  answer: (response: ServerResponse, seen: Seen) => void,
+  respond: (response: ServerResponse, request: Seen) => void,
 ): Promise<FakeMember> {
-  const seen: Seen[] = [];
+  const requests: Seen[] = [];
   const handle: RequestListener = (request, response) => {
     void text(request).then(
       (body) => {
-        const one = { method: request.method ?? '', path: request.url ?? '', body };
-        seen.push(one);
-        answer(response, one);
+        const recorded = { method: request.method ?? '', path: request.url ?? '', body };
+        requests.push(recorded);
+        respond(response, recorded);
       },
       () => undefined,
     );
   };
-  const { url, sockets, count } = await listening(createServer({ keepAliveTimeout: 0 }, handle));
+  const { url, sockets, count } = await listenOnLoopback(
+    createServer({ keepAliveTimeout: 0 }, handle),
+  );
   return {
     url,
-    seen,
+    seen: requests,
     connections: count,
     dropConnections: () => {
       for (const socket of sockets) socket.destroy();
@@ -77,34 +79,36 @@ export async function fakeMember(
 }
 
 /** Starts an HTTPS server and returns its URL. */
-export async function fakeTls(options: ServerOptions, answer: RequestListener): Promise<string> {
-  const { url } = await listening(createTlsServer(options, answer));
+export async function fakeTls(options: ServerOptions, respond: RequestListener): Promise<string> {
+  const { url } = await listenOnLoopback(createTlsServer(options, respond));
   return url.replace('http:', 'https:');
 }
 
 /** Starts an HTTPS server with a certificate from a new CA. Returns its URL and the paths of both certificates. */
 export async function fakeCertified(
-  wanted: Wanted,
-  answer: RequestListener,
+  certificateOptions: Wanted,
+  respond: RequestListener,
 ): Promise<{ readonly url: string; readonly ca: string; readonly cert: string }> {
-  const folder = newFolder();
-  const ca = makeAuthority(folder);
-  const pair = ca.issue('server', wanted);
+  const dir = newFolder();
+  const ca = makeAuthority(dir);
+  const pair = ca.issue('server', certificateOptions);
   const [cert, key] = [pair.cert, pair.key].map((file) => readFileSync(file, 'utf8'));
-  const url = await fakeTls({ cert, key, ...leniency([cert ?? '']) }, answer);
+  const url = await fakeTls({ cert, key, ...leniency([cert ?? '']) }, respond);
   return { url, ca: ca.cert, cert: pair.cert };
 }
 
 export function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-etcd-client-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = mkdtempSync(join(tmpdir(), 'corral-etcd-client-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
 /** Starts a TCP server that passes each connection to `onConnection` and reads nothing itself. */
-export async function fakeTcp(act: (socket: Socket) => void): Promise<{ readonly url: string }> {
-  const server = createTcpServer(act);
-  return { url: (await listening(server)).url };
+export async function fakeTcp(
+  onConnection: (socket: Socket) => void,
+): Promise<{ readonly url: string }> {
+  const server = createTcpServer(onConnection);
+  return { url: (await listenOnLoopback(server)).url };
 }
 
 export function sendJson(

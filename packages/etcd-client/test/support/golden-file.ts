@@ -16,66 +16,70 @@ export type Golden = {
   readonly ours: { readonly reason: string; readonly answer: Ran } | undefined;
 };
 
-const nothing: Ran = { stdout: '', stderr: '', code: 0 };
+const emptyResult: Ran = { stdout: '', stderr: '', code: 0 };
 
 export function readGoldens(path: string): Golden[] {
   const goldens: Golden[] = [];
-  let remarks: string[] = [];
+  let comments: string[] = [];
   for (const text of readFileSync(path, 'utf8').split('\n')) {
-    const [mark, rest] = [text.slice(0, 1), text.slice(2)];
+    const [marker, rest] = [text.slice(0, 1), text.slice(2)];
     const last = goldens.at(-1);
-    if (mark === '') continue;
-    if (mark === '#') remarks.push(rest);
-    else if (mark === '$') {
-      goldens.push({ remarks, line: rest, recorded: nothing, ours: undefined });
-      remarks = [];
+    if (marker === '') continue;
+    if (marker === '#') comments.push(rest);
+    else if (marker === '$') {
+      goldens.push({ remarks: comments, line: rest, recorded: emptyResult, ours: undefined });
+      comments = [];
     } else if (last === undefined)
       throw new Error(`${path}: "${text}" comes before the first command line`);
-    else goldens[goldens.length - 1] = withPart(last, mark, rest, path);
+    else goldens[goldens.length - 1] = addLine(last, marker, rest, path);
   }
   return goldens;
 }
 
-function withPart(golden: Golden, mark: string, text: string, path: string): Golden {
+function addLine(golden: Golden, marker: string, text: string, path: string): Golden {
   const { ours, recorded } = golden;
-  if (mark === '~') return { ...golden, ours: { reason: text, answer: nothing } };
-  if (ours === undefined) return { ...golden, recorded: extended(recorded, mark, text, path) };
-  return { ...golden, ours: { ...ours, answer: extended(ours.answer, mark, text, path) } };
+  if (marker === '~') return { ...golden, ours: { reason: text, answer: emptyResult } };
+  if (ours === undefined)
+    return { ...golden, recorded: appendToResult(recorded, marker, text, path) };
+  return { ...golden, ours: { ...ours, answer: appendToResult(ours.answer, marker, text, path) } };
 }
 
-function extended(ran: Ran, mark: string, text: string, path: string): Ran {
-  switch (mark) {
+function appendToResult(result: Ran, marker: string, text: string, path: string): Ran {
+  switch (marker) {
     case '|':
-      return { ...ran, stdout: `${ran.stdout}${text}\n` };
+      return { ...result, stdout: `${result.stdout}${text}\n` };
     case ':':
-      return { ...ran, stdout: ran.stdout + text };
+      return { ...result, stdout: result.stdout + text };
     case '!':
-      return { ...ran, stderr: `${ran.stderr}${text}\n` };
+      return { ...result, stderr: `${result.stderr}${text}\n` };
     case '?':
-      return { ...ran, stderr: ran.stderr + text };
+      return { ...result, stderr: result.stderr + text };
     case '=':
-      return { ...ran, code: Number(text) };
+      return { ...result, code: Number(text) };
     default:
-      throw new Error(`${path}: unknown line marker "${mark}"`);
+      throw new Error(`${path}: unknown line marker "${marker}"`);
   }
 }
 
 export function writeGoldens(path: string, goldens: readonly Golden[]): void {
-  const blocks = goldens.map(({ remarks, line, recorded, ours }) => [
-    ...remarks.map((remark) => `# ${remark}`),
+  const blocks = goldens.map(({ remarks: comments, line, recorded, ours }) => [
+    ...comments.map((comment) => `# ${comment}`),
     `$ ${line}`,
-    ...rendered(recorded),
-    ...(ours === undefined ? [] : [`~ ${ours.reason}`, ...rendered(ours.answer)]),
+    ...renderResult(recorded),
+    ...(ours === undefined ? [] : [`~ ${ours.reason}`, ...renderResult(ours.answer)]),
   ]);
   writeFileSync(path, `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`);
 }
 
-function rendered({ stdout, stderr, code }: Ran): string[] {
-  return [...marked(stdout, '| ', ': '), ...marked(stderr, '! ', '? '), `= ${code}`];
+function renderResult({ stdout, stderr, code }: Ran): string[] {
+  return [...prefixLines(stdout, '| ', ': '), ...prefixLines(stderr, '! ', '? '), `= ${code}`];
 }
 
-function marked(text: string, whole: string, cut: string): string[] {
+function prefixLines(text: string, linePrefix: string, unterminatedPrefix: string): string[] {
   const lines = text.split('\n');
   const rest = lines.pop() ?? '';
-  return [...lines.map((line) => whole + line), ...(rest === '' ? [] : [cut + rest])];
+  return [
+    ...lines.map((line) => linePrefix + line),
+    ...(rest === '' ? [] : [unterminatedPrefix + rest]),
+  ];
 }

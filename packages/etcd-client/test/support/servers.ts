@@ -34,8 +34,8 @@ export type RunningServer = {
 /** Paths of the server's certificate and key, and of the CA for client certificates. */
 export type ServerTls = { readonly cert: string; readonly key: string; readonly ca: string };
 
-const membersOfV2 = { method: 'GET', path: '/v2/members' } as const;
-const membersOfV3 = { method: 'POST', path: '/v3/cluster/member/list', body: '{}' } as const;
+const v2MembersRequest = { method: 'GET', path: '/v2/members' } as const;
+const v3MembersRequest = { method: 'POST', path: '/v3/cluster/member/list', body: '{}' } as const;
 
 /** Starts one member named `m1` and resolves when it is healthy. */
 export async function startServer(
@@ -44,26 +44,26 @@ export async function startServer(
   flags: readonly string[] = [],
 ): Promise<RunningServer> {
   const dir = mkdtempSync(join(tmpdir(), 'corral-etcd-'));
-  const [client, peer, secure] = await freePorts(3);
-  const clientUrl = `http://127.0.0.1:${client ?? 0}`;
-  const peerUrl = `http://127.0.0.1:${peer ?? 0}`;
-  const secureUrl = `https://127.0.0.1:${secure ?? 0}`;
+  const [clientPort, peerPort, securePort] = await freePorts(3);
+  const clientUrl = `http://127.0.0.1:${clientPort ?? 0}`;
+  const peerUrl = `http://127.0.0.1:${peerPort ?? 0}`;
+  const secureUrl = `https://127.0.0.1:${securePort ?? 0}`;
   const clientUrls = tls === undefined ? clientUrl : `${clientUrl},${secureUrl}`;
-  const words = ['--name', 'm1', '--data-dir', join(dir, 'data')];
-  words.push('--listen-client-urls', clientUrls, '--advertise-client-urls', clientUrls);
-  words.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
-  words.push('--initial-cluster', `m1=${peerUrl}`);
+  const args = ['--name', 'm1', '--data-dir', join(dir, 'data')];
+  args.push('--listen-client-urls', clientUrls, '--advertise-client-urls', clientUrls);
+  args.push('--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl);
+  args.push('--initial-cluster', `m1=${peerUrl}`);
   // A single member elects itself, so there is no need to wait for the default one-second timeout.
-  words.push('--heartbeat-interval', '10', '--election-timeout', '50');
-  if (program === realEtcd) words.push('--enable-v2', '--unsafe-no-fsync');
-  else if (program !== ourNewerEtcd) words.push('--enable-v3');
-  words.push(...flags);
+  args.push('--heartbeat-interval', '10', '--election-timeout', '50');
+  if (program === realEtcd) args.push('--enable-v2', '--unsafe-no-fsync');
+  else if (program !== ourNewerEtcd) args.push('--enable-v3');
+  args.push(...flags);
   if (tls !== undefined) {
-    words.push('--cert-file', tls.cert, '--key-file', tls.key);
-    words.push('--client-cert-auth', '--trusted-ca-file', tls.ca);
+    args.push('--cert-file', tls.cert, '--key-file', tls.key);
+    args.push('--client-cert-auth', '--trusted-ca-file', tls.ca);
   }
   const lacksV2 = program === ourNewerEtcd || flags.includes('--enable-v2=false');
-  const child = spawn(program, words, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
+  const child = spawn(program, args, { stdio: 'ignore', env: { PATH: process.env['PATH'] } });
   const exited = once(child, 'exit');
   const connections = new Connections();
   const stop = async (): Promise<void> => {
@@ -76,11 +76,11 @@ export async function startServer(
     const memberId = await poll(
       async () => {
         // A member reports healthy shortly before it has published its client URLs.
-        const request = lacksV2 ? membersOfV3 : membersOfV2;
+        const request = lacksV2 ? v3MembersRequest : v2MembersRequest;
         const result = await connections.exchange(clientUrl, { ...request, timeoutMs: 1_000 });
         if (!result.ok || !result.answer.body.includes(clientUrl)) return undefined;
         const id = /"id":"([0-9a-f]+)"/i.exec(result.answer.body)?.[1];
-        return id !== undefined && request === membersOfV3 ? BigInt(id).toString(16) : id;
+        return id !== undefined && request === v3MembersRequest ? BigInt(id).toString(16) : id;
       },
       { clock: systemClock, what: `${program} to publish its address`, timeoutMs: 30_000 },
     );

@@ -9,9 +9,10 @@ const program = join(import.meta.dirname, '../../bin/etcdctl.js');
 
 export function hasTerminals(): boolean {
   const { error, stdout } = spawnSync('script', ['--version'], { encoding: 'utf8' });
-  const found = error === undefined && stdout.includes('util-linux');
-  if (!found) tellNotTested('etcdctl at a terminal is not tested here: no script(1) of util-linux');
-  return found;
+  const isAvailable = error === undefined && stdout.includes('util-linux');
+  if (!isAvailable)
+    tellNotTested('etcdctl at a terminal is not tested here: no script(1) of util-linux');
+  return isAvailable;
 }
 
 export type AtTerminal = { readonly shown: string; readonly code: number };
@@ -21,28 +22,28 @@ export type AtTerminal = { readonly shown: string; readonly code: number };
  * terminal echo is on again.
  */
 export async function atTerminal(
-  words: readonly string[],
-  answers: readonly (readonly [shown: string, typed: string])[],
+  args: readonly string[],
+  dialog: readonly (readonly [shown: string, typed: string])[],
   environment: Readonly<Record<string, string>>,
 ): Promise<AtTerminal> {
   // The trap lets the surrounding shell survive Ctrl-C.
-  const line = `trap : INT; '${process.execPath}' '${program}' ${words.join(' ')}; echo "<$?>"; stty -a`;
+  const line = `trap : INT; '${process.execPath}' '${program}' ${args.join(' ')}; echo "<$?>"; stty -a`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { PATH: process.env['PATH'], SHELL: '/bin/sh', ...environment },
   });
   onTestFinished(() => void child.kill('SIGKILL'));
-  let all = '';
-  child.stdout.on('data', (data: Buffer) => (all += data.toString().replaceAll('\r\n', '\n')));
-  let seen = 0;
-  for (const [text, typed] of answers) {
-    await until(`"${text}" on the terminal`, () => all.includes(text, seen));
-    seen = all.indexOf(text, seen) + text.length;
-    child.stdin.write(typed);
+  let screen = '';
+  child.stdout.on('data', (data: Buffer) => (screen += data.toString().replaceAll('\r\n', '\n')));
+  let offset = 0;
+  for (const [prompt, input] of dialog) {
+    await until(`"${prompt}" on the terminal`, () => screen.includes(prompt, offset));
+    offset = screen.indexOf(prompt, offset) + prompt.length;
+    child.stdin.write(input);
   }
-  const end = /^([^]*)<(\d+)>\n[^]* (-?echo) /;
-  await until('the program to exit', () => end.test(all));
-  const [, shown = '', code, echo] = end.exec(all) ?? [];
-  if (echo !== 'echo') throw new Error(`terminal echo was left off: ${all}`);
-  return { shown, code: Number(code) };
+  const exitPattern = /^([^]*)<(\d+)>\n[^]* (-?echo) /;
+  await until('the program to exit', () => exitPattern.test(screen));
+  const [, output = '', code, echo] = exitPattern.exec(screen) ?? [];
+  if (echo !== 'echo') throw new Error(`terminal echo was left off: ${screen}`);
+  return { shown: output, code: Number(code) };
 }

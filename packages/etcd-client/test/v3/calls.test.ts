@@ -8,31 +8,34 @@ import { client3 } from '../support/clients.js';
 import { fakeMember, sendJson } from '../support/fakes.js';
 import type { FakeMember } from '../support/fakes.js';
 
-const client = (...endpoints: readonly string[]): Etcd3Client =>
+const clientWithEndpoints = (...endpoints: readonly string[]): Etcd3Client =>
   client3(endpoints, { timeoutMs: 20_000 });
 const rootClient = (url: string): Etcd3Client =>
   client3([url], { username: 'root', password: 'x' });
 
-const taking = (revision = '7'): Promise<FakeMember> =>
+const acceptingMember = (revision = '7'): Promise<FakeMember> =>
   fakeMember((response) => sendJson(response, 200, { header: { revision } }));
-const refusing = (status: number, failure: Failure): Promise<FakeMember> =>
+const rejectingMember = (status: number, failure: Failure): Promise<FakeMember> =>
   fakeMember((response) => response.writeHead(status).end(writeJsonFailure(failure)));
-const hangingUp = (): Promise<FakeMember> =>
+const disconnectingMember = (): Promise<FakeMember> =>
   fakeMember((response) => void response.socket?.destroy());
 
 describe('v3 writes', () => {
   it('fail over to the next endpoint when a connection is refused', async () => {
-    const second = await taking();
+    const second = await acceptingMember();
 
-    const { revision, endpoint } = await client(await refusingUrl(), second.url).put('a', '1');
+    const { revision, endpoint } = await clientWithEndpoints(await refusingUrl(), second.url).put(
+      'a',
+      '1',
+    );
 
     expect([revision, endpoint]).toEqual([7, second.url]);
   });
 
   it('have an unknown outcome and are not retried when the response is lost', async () => {
-    const [first, second] = [await hangingUp(), await taking()];
+    const [first, second] = [await disconnectingMember(), await acceptingMember()];
 
-    const write = client(first.url, second.url).put('a', '1');
+    const write = clientWithEndpoints(first.url, second.url).put('a', '1');
 
     await expect(write).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
     expect(second.seen).toEqual([]);
@@ -49,17 +52,19 @@ describe('v3 writes', () => {
     ['a learner', 400, failures.notForLearners],
     ['an older learner', 503, { ...failures.notForLearners, code: 14 }],
   ])('fail over from %s', async (_, status, failure) => {
-    const [first, second] = [await refusing(status, failure), await taking()];
+    const [first, second] = [await rejectingMember(status, failure), await acceptingMember()];
 
-    expect((await client(first.url, second.url).delete('a')).endpoint).toBe(second.url);
+    expect((await clientWithEndpoints(first.url, second.url).delete('a')).endpoint).toBe(
+      second.url,
+    );
   });
 
   it.each([400, 503])(
     "fail with the learner's message when it is the only endpoint (status %i)",
     async (status) => {
-      const { url } = await refusing(status, failures.notForLearners);
+      const { url } = await rejectingMember(status, failures.notForLearners);
 
-      const write = client(url).put('a', '1');
+      const write = clientWithEndpoints(url).put('a', '1');
 
       await expect(write).rejects.toMatchObject({
         code: 'E_ETCD3_API',
@@ -73,33 +78,38 @@ describe('v3 writes', () => {
     [408, failures.requestCanceled, 'E_UNKNOWN_OUTCOME'],
     [400, failures.duplicateKey, 'E_ETCD3_API'],
   ])('do not fail over after status %i (%o), and fail with %s', async (status, failure, code) => {
-    const [first, second] = [await refusing(status, failure), await taking()];
+    const [first, second] = [await rejectingMember(status, failure), await acceptingMember()];
 
-    const error: unknown = await client(first.url, second.url).put('a', '1').catch(String);
-    const again = client(first.url).put('a', '1');
+    const error: unknown = await clientWithEndpoints(first.url, second.url)
+      .put('a', '1')
+      .catch(String);
+    const repeatedWrite = clientWithEndpoints(first.url).put('a', '1');
 
     expect(error).toContain(failure.message);
     expect(second.seen).toEqual([]);
-    await expect(again).rejects.toMatchObject({ code });
+    await expect(repeatedWrite).rejects.toMatchObject({ code });
   });
 });
 
 it('retries a read on another endpoint when the response is lost', async () => {
-  const [first, second] = [await hangingUp(), await taking()];
+  const [first, second] = [await disconnectingMember(), await acceptingMember()];
 
-  expect((await client(first.url, second.url).list('a')).endpoint).toBe(second.url);
+  expect((await clientWithEndpoints(first.url, second.url).list('a')).endpoint).toBe(second.url);
 });
 
 it('retries a read on another endpoint when a learner does not serve it', async () => {
-  const [first, second] = [await refusing(400, failures.notForLearners), await taking()];
+  const [first, second] = [
+    await rejectingMember(400, failures.notForLearners),
+    await acceptingMember(),
+  ];
 
-  expect((await client(first.url, second.url).list('a')).endpoint).toBe(second.url);
+  expect((await clientWithEndpoints(first.url, second.url).list('a')).endpoint).toBe(second.url);
 });
 
 it("reports a rejection with the server's code and message", async () => {
-  const { url } = await refusing(400, failures.compacted);
+  const { url } = await rejectingMember(400, failures.compacted);
 
-  const read = client(url).get('a', { revision: 1 });
+  const read = clientWithEndpoints(url).get('a', { revision: 1 });
 
   await expect(read).rejects.toMatchObject({ status: 11, message: failures.compacted.message });
 });
@@ -110,21 +120,23 @@ it('reports that a server does not serve the v3 API', async () => {
     else response.writeHead(404).end('404 page not found\n');
   });
 
-  await expect(client(url).put('a', '1')).rejects.toThrow(
+  await expect(clientWithEndpoints(url).put('a', '1')).rejects.toThrow(
     /does not serve the v3 API: start it with --enable-v3\. .*enableV3/,
   );
 });
 
 it('rejects a call when its signal aborts', async () => {
-  const abort = new AbortController();
-  const { url } = await fakeMember(() => abort.abort(new Error('enough')));
+  const controller = new AbortController();
+  const { url } = await fakeMember(() => controller.abort(new Error('enough')));
 
-  await expect(client(url).get('a', { signal: abort.signal })).rejects.toThrow('enough');
+  await expect(clientWithEndpoints(url).get('a', { signal: controller.signal })).rejects.toThrow(
+    'enough',
+  );
 });
 
 it('sends nothing after the client is closed', async () => {
-  const member = await taking();
-  const etcd = client(member.url);
+  const member = await acceptingMember();
+  const etcd = clientWithEndpoints(member.url);
   etcd.close();
 
   await expect(etcd.put('a', '1')).rejects.toMatchObject({ code: 'E_NO_ENDPOINT' });
@@ -134,52 +146,57 @@ it('sends nothing after the client is closed', async () => {
 it('reports an unknown outcome for a write whose response cannot be parsed', async () => {
   const { url } = await fakeMember((response) => response.end('<html>'));
 
-  await expect(client(url).put('a', '1')).rejects.toMatchObject({ code: 'E_UNKNOWN_OUTCOME' });
+  await expect(clientWithEndpoints(url).put('a', '1')).rejects.toMatchObject({
+    code: 'E_UNKNOWN_OUTCOME',
+  });
 });
 
 describe('authentication', () => {
   /** Starts a member that issues a new token for each login and accepts only the latest one. */
-  const guarded = async (
-    refusal = failures.invalidAuthToken,
+  const memberWithAuth = async (
+    rejection = failures.invalidAuthToken,
   ): Promise<{ readonly url: string; forget: () => void }> => {
-    let tokens = 0;
-    let valid = '';
+    let tokenCount = 0;
+    let validToken = '';
     const { url } = await fakeMember((response, { path }) => {
-      const isKnown = response.req.headers.authorization === valid;
+      const hasValidToken = response.req.headers.authorization === validToken;
       if (path === '/v3/auth/authenticate') {
-        valid = `token-${++tokens}`;
-        sendJson(response, 200, { token: valid });
+        validToken = `token-${++tokenCount}`;
+        sendJson(response, 200, { token: validToken });
       } else if (path === '/v3/watch') {
-        const events = [{ kv: { key: 'a', modRevision: tokens } }];
-        const cancelReason = `rpc error: code = Unauthenticated desc = ${refusal.message}`;
-        const answer = isKnown ? { events } : { created: true, canceled: true, cancelReason };
-        response.write(writeJsonResult(rpcs.watch.response, answer));
-      } else if (isKnown) {
-        sendJson(response, 200, { header: { revision: String(tokens) } });
-      } else response.writeHead(httpStatusOf(refusal.code).status).end(writeJsonFailure(refusal));
+        const events = [{ kv: { key: 'a', modRevision: tokenCount } }];
+        const cancelReason = `rpc error: code = Unauthenticated desc = ${rejection.message}`;
+        const watchResponse = hasValidToken
+          ? { events }
+          : { created: true, canceled: true, cancelReason };
+        response.write(writeJsonResult(rpcs.watch.response, watchResponse));
+      } else if (hasValidToken) {
+        sendJson(response, 200, { header: { revision: String(tokenCount) } });
+      } else
+        response.writeHead(httpStatusOf(rejection.code).status).end(writeJsonFailure(rejection));
     });
-    return { url, forget: () => void (valid = 'none') };
+    return { url, forget: () => void (validToken = 'none') };
   };
 
   it.each([
     ['has expired', failures.invalidAuthToken],
     ['has an old auth revision', failures.oldAuthRevision],
-  ])('logs in once, and again when the token %s', async (_why, refusal) => {
-    const { url, forget } = await guarded(refusal);
+  ])('logs in once, and again when the token %s', async (_label, rejection) => {
+    const { url, forget: invalidateToken } = await memberWithAuth(rejection);
     const etcd = rootClient(url);
 
-    const first = await Promise.all([etcd.put('a', '1'), etcd.put('a', '2')]);
-    forget();
-    const later = await etcd.put('a', '3');
+    const initialResults = await Promise.all([etcd.put('a', '1'), etcd.put('a', '2')]);
+    invalidateToken();
+    const afterRenewal = await etcd.put('a', '3');
 
-    expect([...first, later].map(({ revision }) => revision)).toEqual([1, 1, 2]);
+    expect([...initialResults, afterRenewal].map(({ revision }) => revision)).toEqual([1, 1, 2]);
   });
 
   it('logs in again only once for concurrent calls whose token has expired', async () => {
-    const { url, forget } = await guarded();
+    const { url, forget: invalidateToken } = await memberWithAuth();
     const etcd = rootClient(url);
     await etcd.put('a', '1');
-    forget();
+    invalidateToken();
 
     const puts = Array.from({ length: 9 }, () => etcd.put('a', '2'));
 
@@ -191,22 +208,22 @@ describe('authentication', () => {
   it.each([
     ['times out', { timeoutMs: 20 }, 'the request timed out'],
     ['is aborted', { signal: AbortSignal.abort(new Error('enough')) }, 'enough'],
-  ])('stops waiting for the login when the call %s', async (_, options, why) => {
+  ])('stops waiting for the login when the call %s', async (_, options, message) => {
     const { url } = await fakeMember(() => undefined);
     const etcd = rootClient(url);
 
-    await expect(etcd.get('a', options)).rejects.toThrow(why);
+    await expect(etcd.get('a', options)).rejects.toThrow(message);
   });
 
   it.each([
     ['has expired', failures.invalidAuthToken],
     ['has an old auth revision', failures.oldAuthRevision],
     ['is missing because auth was enabled later', failures.emptyUserName],
-  ])('resumes a watch whose token %s', async (_why, refusal) => {
-    const { url, forget } = await guarded(refusal);
+  ])('resumes a watch whose token %s', async (_label, rejection) => {
+    const { url, forget: invalidateToken } = await memberWithAuth(rejection);
     const etcd = rootClient(url);
     await etcd.put('a', '1');
-    forget();
+    invalidateToken();
 
     const { value } = await etcd.watch('a', { fromRevision: 1 }).next();
 

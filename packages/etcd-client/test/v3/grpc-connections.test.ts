@@ -15,113 +15,124 @@ const { authority, server, issueClient } = issueCertificates({
   hosts: ['127.0.0.1'],
   now: systemClock.wallTime(),
 });
-const trust = { ca: authority, requestCert: true, ...server };
+const serverTlsOptions = { ca: authority, requestCert: true, ...server };
 
-type Act = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void;
+type StreamHandler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void;
 
-async function listen(one: Server): Promise<string> {
-  one.listen(0, '127.0.0.1');
-  await once(one, 'listening');
-  onTestFinished(() => void one.close());
-  return `https://127.0.0.1:${(one.address() as AddressInfo).port}`;
+async function listen(fakeServer: Server): Promise<string> {
+  fakeServer.listen(0, '127.0.0.1');
+  await once(fakeServer, 'listening');
+  onTestFinished(() => void fakeServer.close());
+  return `https://127.0.0.1:${(fakeServer.address() as AddressInfo).port}`;
 }
 
 /** Starts a gRPC server that passes every call to `handle`. */
-const member = (act: Act): Promise<string> => {
-  const one = createSecureServer({ ...trust, allowHTTP1: true });
-  one.on('stream', (stream, headers) => {
+const startMember = (handle: StreamHandler): Promise<string> => {
+  const fakeServer = createSecureServer({ ...serverTlsOptions, allowHTTP1: true });
+  fakeServer.on('stream', (stream, headers) => {
     stream.on('error', () => undefined);
     stream.resume();
-    stream.once('end', () => act(stream, headers));
+    stream.once('end', () => handle(stream, headers));
   });
-  return listen(one);
+  return listen(fakeServer);
 };
 
-function client(...endpoints: readonly string[]): Etcd3Caller {
-  const own = issueClient('ann');
-  const caller = new Etcd3Caller({ endpoints, ca: [authority], ...own, rounds: 1 });
+function createCaller(...endpoints: readonly string[]): Etcd3Caller {
+  const clientPair = issueClient('ann');
+  const caller = new Etcd3Caller({ endpoints, ca: [authority], ...clientPair, rounds: 1 });
   onTestFinished(() => caller.close());
   return caller;
 }
 
-const grpc = { ':status': 200, 'content-type': 'application/grpc' };
+const grpcHeaders = { ':status': 200, 'content-type': 'application/grpc' };
 
 /** Responds with `messages`, each split into two writes, followed by a status trailer. */
-function answer(
+function respond(
   stream: ServerHttp2Stream,
   messages: readonly Buffer[],
   status = '0',
-  why = '',
+  statusMessage = '',
 ): void {
-  stream.respond(grpc, { waitForTrailers: true });
+  stream.respond(grpcHeaders, { waitForTrailers: true });
   stream.on('wantTrailers', () => {
-    stream.sendTrailers({ 'grpc-status': status, 'grpc-message': encodeURIComponent(why) });
+    stream.sendTrailers({
+      'grpc-status': status,
+      'grpc-message': encodeURIComponent(statusMessage),
+    });
   });
   for (const message of messages) {
-    const head = Buffer.alloc(5);
-    head.writeUInt32BE(message.length, 1);
-    stream.write(head.subarray(0, 3));
-    stream.write(Buffer.concat([head.subarray(3), message]));
+    const frameHeader = Buffer.alloc(5);
+    frameHeader.writeUInt32BE(message.length, 1);
+    stream.write(frameHeader.subarray(0, 3));
+    stream.write(Buffer.concat([frameHeader.subarray(3), message]));
   }
   stream.end();
 }
 
-const found = rpcs.range.response.encode({ count: 3, kvs: [{ key: 'a', value: '\xff' }] });
+const rangeResponse = rpcs.range.response.encode({ count: 3, kvs: [{ key: 'a', value: '\xff' }] });
 
 it('calls over gRPC with its token, and preserves raw bytes', async () => {
-  const asked: unknown[] = [];
-  const url = await member((stream, headers) => {
-    asked.push([headers[':path'], headers['authorization'], headers['te']]);
+  const requests: unknown[] = [];
+  const url = await startMember((stream, headers) => {
+    requests.push([headers[':path'], headers['authorization'], headers['te']]);
     const token = rpcs.authenticate.response.encode({ token: 't.1' });
-    answer(stream, [headers[':path'] === rpcs.range.path ? found : token]);
+    respond(stream, [headers[':path'] === rpcs.range.path ? rangeResponse : token]);
   });
-  const own = issueClient('ann');
-  const options = { endpoints: [url], ca: [authority], ...own, username: 'u', password: 'p' };
+  const clientPair = issueClient('ann');
+  const options = {
+    endpoints: [url],
+    ca: [authority],
+    ...clientPair,
+    username: 'u',
+    password: 'p',
+  };
   const caller = new Etcd3Caller(options);
   onTestFinished(() => caller.close());
 
   const { count, kvs } = await caller.call('range', { key: 'a' });
 
   expect([count, kvs[0]?.value]).toEqual([3, '\xff']);
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     [rpcs.authenticate.path, undefined, 'trailers'],
     [rpcs.range.path, 't.1', 'trailers'],
   ]);
 });
 
 it("reports a rejection with the server's status and message", async () => {
-  const url = await member((stream) => answer(stream, [], '7', 'etcdserver: permission dénied'));
+  const url = await startMember((stream) =>
+    respond(stream, [], '7', 'etcdserver: permission dénied'),
+  );
 
-  await expect(client(url).call('put', { key: 'a' })).rejects.toMatchObject({
+  await expect(createCaller(url).call('put', { key: 'a' })).rejects.toMatchObject({
     message: 'etcdserver: permission dénied',
     status: 7,
   });
 });
 
 it("fails over when a connection is refused or a write's stream is refused unread", async () => {
-  const gone = (await refusingUrl()).replace('http:', 'https:');
-  const draining = await member((stream) => stream.close(7));
-  const good = await member((stream) => answer(stream, [Buffer.alloc(0)]));
+  const deadUrl = (await refusingUrl()).replace('http:', 'https:');
+  const draining = await startMember((stream) => stream.close(7));
+  const healthy = await startMember((stream) => respond(stream, [Buffer.alloc(0)]));
 
-  const { endpoint } = await client(gone, draining, good).call('put', { key: 'a' });
+  const { endpoint } = await createCaller(deadUrl, draining, healthy).call('put', { key: 'a' });
 
-  expect(endpoint).toBe(good);
+  expect(endpoint).toBe(healthy);
 });
 
 it('reports an unknown outcome for a write whose connection closes', async () => {
-  const url = await member((stream) => stream.session?.destroy());
+  const url = await startMember((stream) => stream.session?.destroy());
 
-  await expect(client(url).call('put', { key: 'a' })).rejects.toMatchObject({
+  await expect(createCaller(url).call('put', { key: 'a' })).rejects.toMatchObject({
     code: 'E_UNKNOWN_OUTCOME',
   });
 });
 
 it("yields a stream's messages and then throws its error", async () => {
   const events = [1, 2].map((revision) => rpcs.watch.response.encode({ header: { revision } }));
-  const url = await member((stream) => answer(stream, events, '14', 'no leader'));
+  const url = await startMember((stream) => respond(stream, events, '14', 'no leader'));
   const revisions: unknown[] = [];
   const read = async (): Promise<void> => {
-    for await (const { header } of client(url).stream(url, 'watch', {})) {
+    for await (const { header } of createCaller(url).stream(url, 'watch', {})) {
       revisions.push(header?.revision);
     }
   };
@@ -132,18 +143,20 @@ it("yields a stream's messages and then throws its error", async () => {
 
 it('falls back to the JSON gateway for a server without HTTP/2', async () => {
   const paths: (string | undefined)[] = [];
-  const old = createServer(trust, ({ url }, response) => {
+  const http1Server = createServer(serverTlsOptions, ({ url }, response) => {
     paths.push(url);
     response.end('{"count":"4"}');
   });
-  const url = await listen(old);
+  const url = await listen(http1Server);
 
-  expect((await client(url).call('range', { key: 'a' })).count).toBe(4);
+  expect((await createCaller(url).call('range', { key: 'a' })).count).toBe(4);
   expect(paths).toEqual(['/v3/kv/range']);
 });
 
 it('fails a call after its timeout', async () => {
-  const url = await member(() => undefined);
+  const url = await startMember(() => undefined);
 
-  await expect(client(url).call('put', { key: 'a' }, { timeoutMs: 50 })).rejects.toThrow('50 ms');
+  await expect(createCaller(url).call('put', { key: 'a' }, { timeoutMs: 50 })).rejects.toThrow(
+    '50 ms',
+  );
 });

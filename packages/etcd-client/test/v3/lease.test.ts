@@ -15,11 +15,11 @@ type Keys = MessageOf<typeof rpcs.range.response>['kvs'];
  * range request returns the next element of `rangeResults`, and each watch receives
  * `watchResponse`.
  */
-async function member(
-  queue: readonly Sparse<Keys[number]>[][] = [],
-  watched: Sparse<MessageOf<typeof rpcs.watch.response>> = { created: true },
+async function startMember(
+  rangeResults: readonly Sparse<Keys[number]>[][] = [],
+  watchResponse: Sparse<MessageOf<typeof rpcs.watch.response>> = { created: true },
 ): Promise<FakeMember & { stop(): void }> {
-  const left = [...queue];
+  const remainingResults = [...rangeResults];
   let isStopped = false;
   const fake = await fakeMember((response, { path }) => {
     if (isStopped) {
@@ -34,35 +34,35 @@ async function member(
     } else if (path === '/v3/kv/txn') {
       response.end(writeJson(rpcs.txn.response, { header, succeeded: true }));
     } else if (path === '/v3/kv/range') {
-      response.end(writeJson(rpcs.range.response, { header, kvs: left.shift() ?? [] }));
+      response.end(writeJson(rpcs.range.response, { header, kvs: remainingResults.shift() ?? [] }));
     } else if (path === '/v3/watch') {
-      response.write(writeJsonResult(rpcs.watch.response, watched));
+      response.write(writeJsonResult(rpcs.watch.response, watchResponse));
     } else response.end('{}');
   });
   return { ...fake, stop: () => void (isStopped = true) };
 }
 
-const asked = ({ seen }: FakeMember, path: string): number =>
+const countRequests = ({ seen }: FakeMember, path: string): number =>
   seen.filter((request) => request.path === path).length;
 
-const mine = { key: 'job/7', createRevision: 10 };
-const older = { key: 'job/1', createRevision: 9 };
+const contenderKey = { key: 'job/7', createRevision: 10 };
+const olderKey = { key: 'job/1', createRevision: 9 };
 
 it('gets a lease from another member when the first one dies', async () => {
   const first = await fakeMember((response) => void response.socket?.destroy());
-  const second = await member();
+  const second = await startMember();
 
   expect((await client3([first.url, second.url]).lease(60)).id).toBe(7n);
 });
 
 it('renews a lease three times per TTL, and loses it when renewals keep failing', async () => {
   const clock = new ManualClock();
-  const store = await member();
+  const store = await startMember();
   const etcd = client3([store.url], { clock });
   const lease = await etcd.lease(60);
-  for (const times of [1, 2, 3, 4]) {
+  for (const renewalCount of [1, 2, 3, 4]) {
     await clock.advance(20_000);
-    await until('a renewal', () => asked(store, '/v3/lease/keepalive') === times);
+    await until('a renewal', () => countRequests(store, '/v3/lease/keepalive') === renewalCount);
     await until("the renewal's response", () => clock.pendingTimers === 1);
   }
 
@@ -77,7 +77,7 @@ it('renews a lease three times per TTL, and loses it when renewals keep failing'
 });
 
 it('marks a lease as lost when its client closes, which stops the renewals', async () => {
-  const etcd = client3([(await member()).url]);
+  const etcd = client3([(await startMember()).url]);
   const lease = await etcd.lease(60);
 
   etcd.close();
@@ -87,26 +87,26 @@ it('marks a lease as lost when its client closes, which stops the renewals', asy
 });
 
 it('fails a pending lock when the client closes', async () => {
-  const store = await member([[mine, older]]);
+  const store = await startMember([[contenderKey, olderKey]]);
   const etcd = client3([store.url]);
   const lock = etcd.lock('job');
-  const refused = expect(lock).rejects.toThrow('closed');
-  await until('the watch on the predecessor', () => asked(store, '/v3/watch') === 1);
+  const rejection = expect(lock).rejects.toThrow('closed');
+  await until('the watch on the predecessor', () => countRequests(store, '/v3/watch') === 1);
 
   etcd.close();
 
-  await refused;
+  await rejection;
 });
 
 it('does not grant the lock to a contender whose key was deleted', async () => {
-  const { url } = await member([[]]);
+  const { url } = await startMember([[]]);
 
   await expect(client3([url]).lock('job')).rejects.toThrow(/job\/7 .*deleted/);
 });
 
 it('keeps waiting for a lock when the history is compacted', async () => {
   const compacted = { created: true, canceled: true, compactRevision: 99 };
-  const { url } = await member([[mine, older], [mine]], compacted);
+  const { url } = await startMember([[contenderKey, olderKey], [contenderKey]], compacted);
 
   expect((await client3([url]).lock('job')).key).toBe('job/7');
 });

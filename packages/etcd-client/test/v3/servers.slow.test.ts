@@ -69,51 +69,51 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
         else: [{ get: 't' }],
       });
 
-    const [done, refused] = [await swap('1'), await swap('1')];
+    const [committed, failed] = [await swap('1'), await swap('1')];
 
-    expect(done.succeeded).toBe(true);
-    expect(done.results.map(({ kvs }) => kvs.map(({ value }) => value))).toEqual([
+    expect(committed.succeeded).toBe(true);
+    expect(committed.results.map(({ kvs }) => kvs.map(({ value }) => value))).toEqual([
       ['1'],
       [],
       ['2'],
     ]);
-    expect(refused).toMatchObject({ succeeded: false, results: [{ kvs: [{ value: '2' }] }] });
+    expect(failed).toMatchObject({ succeeded: false, results: [{ kvs: [{ value: '2' }] }] });
   });
 
   it('watches from a revision, with previous values', async () => {
     const { revision } = await etcd.put('w/a', '1');
     await etcd.txn({ then: [{ put: 'w/b', value: '2' }, { delete: 'w/a' }] });
 
-    const seen: string[] = [];
+    const events: string[] = [];
     const options = { fromRevision: revision, previous: true };
     for await (const { type, kv, previous } of etcd.watch({ prefix: 'w/' }, options)) {
-      seen.push(`${type} ${kv.key} ${kv.value} ${previous?.value ?? ''}`);
-      if (seen.length === 3) break;
+      events.push(`${type} ${kv.key} ${kv.value} ${previous?.value ?? ''}`);
+      if (events.length === 3) break;
     }
 
-    expect(seen).toEqual(['put w/a 1 ', 'put w/b 2 ', 'delete w/a  1']);
+    expect(events).toEqual(['put w/a 1 ', 'put w/b 2 ', 'delete w/a  1']);
   });
 
   it('renews a lease until it is revoked, and reports when another client revoked it', async () => {
     const clock = new ManualClock();
     await using holder = new Etcd3Client({ endpoints: [server.clientUrl], clock });
-    const [kept, ended] = [await holder.lease(60), await holder.lease(60)];
-    await etcd.put('leased', '1', { lease: kept.id });
+    const [keptLease, revokedLease] = [await holder.lease(60), await holder.lease(60)];
+    await etcd.put('leased', '1', { lease: keptLease.id });
     // Without successful renewals, both leases would be lost after a minute.
     for (let i = 0; i < 4; i++) {
       await clock.advance(20_000);
       await until('both renewals', () => clock.pendingTimers === 2);
     }
-    const wereLost = [kept.lost.aborted, ended.lost.aborted];
-    await etcd.call('leaseRevoke', { id: ended.id });
+    const wereLost = [keptLease.lost.aborted, revokedLease.lost.aborted];
+    await etcd.call('leaseRevoke', { id: revokedLease.id });
     await clock.advance(20_000);
-    await until('the lease to be lost', () => ended.lost.aborted);
+    await until('the lease to be lost', () => revokedLease.lost.aborted);
 
     expect(wereLost).toEqual([false, false]);
-    expect(String(ended.lost.reason)).toContain('requested lease not found');
-    expect((await etcd.get('leased'))?.lease).toBe(kept.id);
-    await kept.revoke();
-    expect(kept.lost.aborted).toBe(false);
+    expect(String(revokedLease.lost.reason)).toContain('requested lease not found');
+    expect((await etcd.get('leased'))?.lease).toBe(keptLease.id);
+    await keptLease.revoke();
+    expect(keptLease.lost.aborted).toBe(false);
     expect(await etcd.get('leased')).toBeUndefined();
   });
 
@@ -129,19 +129,19 @@ describe.each(programs)('Etcd3Client against %s', (program) => {
       await lock.release();
     };
     const first = await etcd.lock('job');
-    const waiting: Promise<void>[] = [];
+    const waiters: Promise<void>[] = [];
     for (const [i, name] of ['b', 'c'].entries()) {
-      waiting.push(hold(name));
+      waiters.push(hold(name));
       await until('the queue', async () => {
         return (await etcd.list({ prefix: 'job/' })).count === i + 2;
       });
     }
-    const gaveUp = etcd.lock('job', { signal: AbortSignal.timeout(50) });
-    await expect(gaveUp).rejects.toThrow();
+    const abandoned = etcd.lock('job', { signal: AbortSignal.timeout(50) });
+    await expect(abandoned).rejects.toThrow();
 
     expect(order).toEqual([]);
     await first.release();
-    await Promise.all(waiting);
+    await Promise.all(waiters);
 
     expect(order).toEqual(['b holds', 'b leaves', 'c holds', 'c leaves']);
     expect((await etcd.list({ prefix: 'job/' })).count).toBe(0);

@@ -13,8 +13,11 @@ const fallSilent = (): void => undefined;
  * Starts a member whose key `a` changes at every revision from 11 on. It calls `fail` after sending
  * `count` events.
  */
-function watched(count: number, end?: (response: ServerResponse) => void): Promise<FakeMember> {
-  const isSilent = end === fallSilent;
+function watchableMember(
+  count: number,
+  fail?: (response: ServerResponse) => void,
+): Promise<FakeMember> {
+  const isSilent = fail === fallSilent;
   return fakeMember((response, { path, body }) => {
     if (path === '/v3/kv/range') sendJson(response, 200, { header: { revision: '10' } });
     if (path === '/v3/maintenance/status' && !isSilent) sendJson(response, 200, {});
@@ -27,17 +30,20 @@ function watched(count: number, end?: (response: ServerResponse) => void): Promi
       const modRevision = Number(from) + i;
       send({ events: [{ type: 0, kv: { key: 'a', modRevision } }] });
     }
-    end?.(response);
+    fail?.(response);
   });
 }
 
-async function revisions(endpoints: readonly string[], count: number): Promise<readonly number[]> {
-  const seen: number[] = [];
+async function collectRevisions(
+  endpoints: readonly string[],
+  count: number,
+): Promise<readonly number[]> {
+  const revisions: number[] = [];
   for await (const { kv } of client3(endpoints).watch('a')) {
-    seen.push(kv.modRevision);
-    if (seen.length === count) break;
+    revisions.push(kv.modRevision);
+    if (revisions.length === count) break;
   }
-  return seen;
+  return revisions;
 }
 
 describe('watch failover', () => {
@@ -46,10 +52,10 @@ describe('watch failover', () => {
     ['ends the stream', (response) => void response.end()],
     ['has no leader', (response) => void response.end(writeJsonStreamFailure(failures.noLeader))],
     ['falls silent', fallSilent],
-  ])('resumes on another member without a gap when the first %s', async (_, end) => {
-    const [first, second] = [await watched(2, end), await watched(2)];
+  ])('resumes on another member without a gap when the first %s', async (_, fail) => {
+    const [first, second] = [await watchableMember(2, fail), await watchableMember(2)];
 
-    expect(await revisions([first.url, second.url], 4)).toEqual([11, 12, 13, 14]);
+    expect(await collectRevisions([first.url, second.url], 4)).toEqual([11, 12, 13, 14]);
     expect(first.seen.filter(({ path }) => path === '/v3/watch')).toHaveLength(1);
   });
 });
@@ -66,7 +72,7 @@ it("fails a watch with the cluster's error when its revision has been compacted"
 });
 
 it('ends a watch when its client closes', async () => {
-  const { url } = await watched(1);
+  const { url } = await watchableMember(1);
   const etcd = client3([url]);
   const watch = etcd.watch('a');
   await watch.next();
@@ -90,7 +96,7 @@ it('starts many watches on one client without a process warning', async () => {
   const onWarning = ({ message }: Error): void => void warnings.push(message);
   process.on('warning', onWarning);
   onTestFinished(() => void process.off('warning', onWarning));
-  const { url } = await watched(1);
+  const { url } = await watchableMember(1);
   const etcd = client3([url]);
 
   await Promise.all(Array.from({ length: 12 }, () => etcd.watch('a').next()));

@@ -19,7 +19,7 @@ export type Summary = {
 };
 
 export function summaryOf(database: DatabaseReader): Summary {
-  const live = new Set<string>();
+  const liveKeys = new Set<string>();
   let hash = 0;
   let revision = 0;
   let totalKeys = 0;
@@ -34,11 +34,11 @@ export function summaryOf(database: DatabaseReader): Summary {
       if (bucket !== 'key') continue;
       const { deleted, kv } = revisionOf(pair);
       revision = kv.modRevision;
-      if (deleted) live.delete(kv.key);
-      else live.add(kv.key);
+      if (deleted) liveKeys.delete(kv.key);
+      else liveKeys.add(kv.key);
     }
   }
-  return { hash, revision, totalKeys, liveKeys: live.size, totalSize: database.size, version };
+  return { hash, revision, totalKeys, liveKeys: liveKeys.size, totalSize: database.size, version };
 }
 
 export type HistoryHash = {
@@ -53,22 +53,25 @@ export type HistoryHash = {
 export class RevisionError extends CodedError<'E_REVISION'> {}
 
 /** Computes etcd's HashKV at `requestedRevision`, where 0 means the latest. See etcd's storage/mvcc/hash.go. */
-export function historyHashOf(database: DatabaseReader, asked = 0): HistoryHash {
+export function historyHashOf(database: DatabaseReader, requestedRevision = 0): HistoryHash {
   const compactRevision = database.progress().compactRevision || -1;
-  const { newest, kept } = survey(database, asked || Infinity);
-  if (asked > newest)
+  const { newest: latestRevision, kept: liveChanges } = scanRevisions(
+    database,
+    requestedRevision || Infinity,
+  );
+  if (requestedRevision > latestRevision)
     throw new RevisionError('E_REVISION', 'mvcc: required revision is a future revision');
-  if (asked > 0 && asked < compactRevision) {
+  if (requestedRevision > 0 && requestedRevision < compactRevision) {
     throw new RevisionError('E_REVISION', 'mvcc: required revision has been compacted');
   }
-  const revision = asked || newest;
+  const revision = requestedRevision || latestRevision;
   let hash = extendCrc32c(0, Buffer.from('key'));
   for (const pair of database.pairs('key')) {
     const { deleted, sub, kv } = revisionOf(pair);
     const { modRevision, key } = kv;
     if (modRevision > revision) break;
-    const isOld = modRevision <= compactRevision && kept.size > 0;
-    if (isOld && kept.get(key) !== placeOf(modRevision, sub)) continue;
+    const isCompacted = modRevision <= compactRevision && liveChanges.size > 0;
+    if (isCompacted && liveChanges.get(key) !== formatChangeId(modRevision, sub)) continue;
     // Skip this tombstone, because only some etcd versions keep it in a compaction.
     if (deleted && modRevision === compactRevision) continue;
     hash = extendCrc32c(extendCrc32c(hash, pair.key), pair.value);
@@ -77,22 +80,22 @@ export function historyHashOf(database: DatabaseReader, asked = 0): HistoryHash 
 }
 
 /** Returns the latest revision, and for each key that exists at `revision` the ID of its current change. */
-function survey(
+function scanRevisions(
   database: DatabaseReader,
   revision: number,
 ): { readonly newest: number; readonly kept: ReadonlyMap<string, string> } {
-  const kept = new Map<string, string>();
+  const liveChanges = new Map<string, string>();
   // An empty store is at revision 1.
-  let newest = 1;
+  let latestRevision = 1;
   for (const { deleted, sub, kv } of database.revisions()) {
-    newest = kv.modRevision;
-    if (newest > revision) continue;
-    if (deleted) kept.delete(kv.key);
-    else kept.set(kv.key, placeOf(newest, sub));
+    latestRevision = kv.modRevision;
+    if (latestRevision > revision) continue;
+    if (deleted) liveChanges.delete(kv.key);
+    else liveChanges.set(kv.key, formatChangeId(latestRevision, sub));
   }
-  return { newest, kept };
+  return { newest: latestRevision, kept: liveChanges };
 }
 
-function placeOf(revision: number, sub: number): string {
+function formatChangeId(revision: number, sub: number): string {
   return `${revision}/${sub}`;
 }

@@ -26,23 +26,27 @@ type Child = { readonly key: Buffer; readonly page: number };
 /** Yields all pages after the two meta pages, and returns the content for those. */
 export function* pagesOf(buckets: readonly Bucket[]): Generator<Page, Omit<Meta, 'transaction'>> {
   const freelist = 2;
-  yield { id: freelist, count: 1, render: () => pageOf(freelist, pageKinds.freelist, 0, pageSize) };
-  let next = freelist + 1;
+  yield {
+    id: freelist,
+    count: 1,
+    render: () => allocatePage(freelist, pageKinds.freelist, 0, pageSize),
+  };
+  let nextPageId = freelist + 1;
   const roots: Pair[] = [];
   for (const { name, pairs } of buckets) {
-    const tree = yield* treeOf(pairs(), next, 0);
+    const tree = yield* layOutTree(pairs(), nextPageId, 0);
     const value = Buffer.alloc(16);
     value.writeBigUInt64LE(BigInt(tree.root));
     roots.push({ key: Buffer.from(name), value });
-    next = tree.next;
+    nextPageId = tree.next;
   }
-  const tree = yield* treeOf(roots, next, bucketFlag);
+  const tree = yield* layOutTree(roots, nextPageId, bucketFlag);
   return { root: tree.root, freelist, pages: tree.next };
 }
 
 /** Renders page 0 or 1. Readers use the one with the higher transaction ID. */
 export function metaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
-  const page = pageOf(id, pageKinds.meta, 0, pageSize);
+  const page = allocatePage(id, pageKinds.meta, 0, pageSize);
   [magic, formatVersion, pageSize, 0].forEach((number, index) =>
     page.writeUInt32LE(number, pageHeadSize + index * 4),
   );
@@ -55,38 +59,38 @@ export function metaPage(id: number, meta: Omit<Meta, 'transaction'>): Buffer {
 }
 
 /** Yields the leaves, then each level of branches up to the root. */
-function* treeOf(
+function* layOutTree(
   pairs: Iterable<Pair>,
-  first: number,
+  firstPageId: number,
   flags: number,
 ): Generator<Page, { readonly root: number; readonly next: number }> {
-  let next = first;
+  let nextPageId = firstPageId;
   let children: Child[] = [];
   const sizeOf = ({ key, value }: Pair): number => key.length + value.length;
-  for (const [group, size] of grouped(pairs, sizeOf, 1)) {
-    const id = next;
+  for (const [group, size] of groupIntoPages(pairs, sizeOf, 1)) {
+    const id = nextPageId;
     const count = Math.ceil(size / pageSize);
-    yield { id, count, render: () => leafPage(id, group, count * pageSize, flags) };
+    yield { id, count, render: () => renderLeafPage(id, group, count * pageSize, flags) };
     children.push({ key: group[0]?.key ?? Buffer.alloc(0), page: id });
-    next += count;
+    nextPageId += count;
   }
   while (children.length > 1) {
     const parents: Child[] = [];
-    for (const [group, size] of grouped(children, ({ key }) => key.length, 2)) {
+    for (const [group, size] of groupIntoPages(children, ({ key }) => key.length, 2)) {
       // Each branch needs at least two children, or the levels would never narrow.
-      const id = next;
+      const id = nextPageId;
       const count = Math.ceil(size / pageSize);
-      yield { id, count, render: () => branchPage(id, group, count * pageSize) };
+      yield { id, count, render: () => renderBranchPage(id, group, count * pageSize) };
       parents.push({ key: (group[0] as Child).key, page: id });
-      next += count;
+      nextPageId += count;
     }
     children = parents;
   }
-  return { root: (children[0] as Child).page, next };
+  return { root: (children[0] as Child).page, next: nextPageId };
 }
 
 /** Groups elements into pages, and yields each group with its size in bytes. No elements yield one empty group. */
-function* grouped<T>(
+function* groupIntoPages<T>(
   elements: Iterable<T>,
   sizeOf: (element: T) => number,
   elementsMin: number,
@@ -94,51 +98,51 @@ function* grouped<T>(
   let group: T[] = [];
   let size = pageHeadSize;
   for (const element of elements) {
-    const more = elementHeadSize + sizeOf(element);
-    if (group.length >= elementsMin && size + more > pageSize) {
+    const elementSize = elementHeadSize + sizeOf(element);
+    if (group.length >= elementsMin && size + elementSize > pageSize) {
       yield [group, size];
       group = [];
       size = pageHeadSize;
     }
     group.push(element);
-    size += more;
+    size += elementSize;
   }
   yield [group, size];
 }
 
-function leafPage(id: number, pairs: readonly Pair[], size: number, flags: number): Buffer {
-  const page = pageOf(id, pageKinds.leaf, pairs.length, size);
-  let at = pageHeadSize + pairs.length * elementHeadSize;
+function renderLeafPage(id: number, pairs: readonly Pair[], size: number, flags: number): Buffer {
+  const page = allocatePage(id, pageKinds.leaf, pairs.length, size);
+  let offset = pageHeadSize + pairs.length * elementHeadSize;
   pairs.forEach(({ key, value }, index) => {
-    const head = pageHeadSize + index * elementHeadSize;
-    page.writeUInt32LE(flags, head);
-    page.writeUInt32LE(at - head, head + 4);
-    page.writeUInt32LE(key.length, head + 8);
-    page.writeUInt32LE(value.length, head + 12);
-    at += key.copy(page, at);
-    at += value.copy(page, at);
+    const headerOffset = pageHeadSize + index * elementHeadSize;
+    page.writeUInt32LE(flags, headerOffset);
+    page.writeUInt32LE(offset - headerOffset, headerOffset + 4);
+    page.writeUInt32LE(key.length, headerOffset + 8);
+    page.writeUInt32LE(value.length, headerOffset + 12);
+    offset += key.copy(page, offset);
+    offset += value.copy(page, offset);
   });
   return page;
 }
 
-function branchPage(id: number, children: readonly Child[], size: number): Buffer {
-  const page = pageOf(id, pageKinds.branch, children.length, size);
-  let at = pageHeadSize + children.length * elementHeadSize;
+function renderBranchPage(id: number, children: readonly Child[], size: number): Buffer {
+  const page = allocatePage(id, pageKinds.branch, children.length, size);
+  let offset = pageHeadSize + children.length * elementHeadSize;
   children.forEach(({ key, page: child }, index) => {
-    const head = pageHeadSize + index * elementHeadSize;
-    page.writeUInt32LE(at - head, head);
-    page.writeUInt32LE(key.length, head + 4);
-    page.writeBigUInt64LE(BigInt(child), head + 8);
-    at += key.copy(page, at);
+    const headerOffset = pageHeadSize + index * elementHeadSize;
+    page.writeUInt32LE(offset - headerOffset, headerOffset);
+    page.writeUInt32LE(key.length, headerOffset + 4);
+    page.writeBigUInt64LE(BigInt(child), headerOffset + 8);
+    offset += key.copy(page, offset);
   });
   return page;
 }
 
-function pageOf(id: number, kind: number, elements: number, size: number): Buffer {
+function allocatePage(id: number, kind: number, elementCount: number, size: number): Buffer {
   const page = Buffer.alloc(size);
   page.writeBigUInt64LE(BigInt(id));
   page.writeUInt16LE(kind, 8);
-  page.writeUInt16LE(elements, 10);
+  page.writeUInt16LE(elementCount, 10);
   page.writeUInt32LE(size / pageSize - 1, 12);
   return page;
 }

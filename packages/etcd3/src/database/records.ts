@@ -54,11 +54,11 @@ export function revisionOf({ key, value }: Pair): StoredRevision {
   const sub = Number(key.readBigUInt64BE(9));
   // A deletion stores only the key, and a marker stores nothing.
   const lacksRevision = deleted || value.length === 0;
-  return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: mainOf(key) } : kv };
+  return { sub, deleted, kv: lacksRevision ? { ...kv, modRevision: readUint64(key) } : kv };
 }
 
 export function leasePair(lease: StoredLease): Pair {
-  return { key: bigEndian(lease.id), value: leaseRecord.encode(lease) };
+  return { key: encodeUint64(lease.id), value: leaseRecord.encode(lease) };
 }
 
 export function leaseOf({ value }: Pair): StoredLease {
@@ -73,7 +73,7 @@ export type StoredMember = {
 };
 
 export function memberPairs(members: readonly StoredMember[]): readonly Pair[] {
-  return sorted(
+  return sortByKey(
     members.map((member) => ({
       key: Buffer.from(member.id.toString(16)),
       value: Buffer.from(memberText(member)),
@@ -86,8 +86,8 @@ export function memberPairs(members: readonly StoredMember[]): readonly Pair[] {
  * it may be too large for a JavaScript number.
  */
 export function memberText({ id, name, peerUrls }: StoredMember): string {
-  const about = JSON.stringify({ peerURLs: peerUrls, name });
-  return `{"id":${id},${about.slice(1)}`;
+  const attributes = JSON.stringify({ peerURLs: peerUrls, name });
+  return `{"id":${id},${attributes.slice(1)}`;
 }
 
 export function progressPairs(
@@ -95,31 +95,33 @@ export function progressPairs(
   members: readonly StoredMember[] = [],
 ): readonly Pair[] {
   const voters = members.map(({ id }) => String(id)).join(',');
-  const state = `{"voters":[${voters}],"auto_leave":false}`;
+  const confState = `{"voters":[${voters}],"auto_leave":false}`;
   const pairs = [
-    ...(members.length === 0 ? [] : [{ key: Buffer.from('confState'), value: Buffer.from(state) }]),
-    { key: Buffer.from('consistent_index'), value: bigEndian(progress.appliedIndex) },
-    { key: Buffer.from('term'), value: bigEndian(progress.appliedTerm) },
+    ...(members.length === 0
+      ? []
+      : [{ key: Buffer.from('confState'), value: Buffer.from(confState) }]),
+    { key: Buffer.from('consistent_index'), value: encodeUint64(progress.appliedIndex) },
+    { key: Buffer.from('term'), value: encodeUint64(progress.appliedTerm) },
   ];
   if (progress.compactRevision <= 0) return pairs;
   const value = Buffer.alloc(17);
   writeRevision(value, progress.compactRevision, 0);
   const names = ['finishedCompactRev', 'scheduledCompactRev'];
   const compacted = names.map((name) => ({ key: Buffer.from(name), value }));
-  return sorted([...pairs, ...compacted]);
+  return sortByKey([...pairs, ...compacted]);
 }
 
 export function progressOf(pairs: Iterable<Pair>): Progress {
   const values = new Map(Array.from(pairs, ({ key, value }) => [key.toString(), value]));
-  const numberOf = (name: string): number => {
+  const readNumber = (name: string): number => {
     const value = values.get(name);
-    return value === undefined || value.length < 8 ? 0 : mainOf(value);
+    return value === undefined || value.length < 8 ? 0 : readUint64(value);
   };
   return {
     // An unfinished compaction counts, because etcd resumes it.
-    compactRevision: Math.max(numberOf('scheduledCompactRev'), numberOf('finishedCompactRev')),
-    appliedIndex: numberOf('consistent_index'),
-    appliedTerm: numberOf('term'),
+    compactRevision: Math.max(readNumber('scheduledCompactRev'), readNumber('finishedCompactRev')),
+    appliedIndex: readNumber('consistent_index'),
+    appliedTerm: readNumber('term'),
   };
 }
 
@@ -132,12 +134,12 @@ export function authPairs({ enabled, revision, users, roles }: AuthData): AuthPa
   return {
     auth: [
       { key: Buffer.from('authEnabled'), value: Buffer.from([enabled ? 1 : 0]) },
-      { key: Buffer.from('authRevision'), value: bigEndian(revision) },
+      { key: Buffer.from('authRevision'), value: encodeUint64(revision) },
     ],
-    authRoles: sorted(
+    authRoles: sortByKey(
       roles.map((role) => ({ key: Buffer.from(role.name), value: encodeRole(role) })),
     ),
-    authUsers: sorted(
+    authUsers: sortByKey(
       users.map((user) => ({ key: Buffer.from(user.name), value: encodeUser(user) })),
     ),
   };
@@ -148,14 +150,14 @@ export function authDataOf({ auth, authRoles, authUsers }: AuthPairs): AuthData 
   const revision = values.get('authRevision');
   return {
     enabled: values.get('authEnabled')?.[0] === 1,
-    revision: revision === undefined || revision.length < 8 ? 1 : mainOf(revision),
+    revision: revision === undefined || revision.length < 8 ? 1 : readUint64(revision),
     users: authUsers.map(({ value }) => decodeUser(value)),
     roles: authRoles.map(({ value }) => decodeRole(value)),
   };
 }
 
-function sorted(pairs: readonly Pair[]): readonly Pair[] {
-  return [...pairs].sort((one, other) => one.key.compare(other.key));
+function sortByKey(pairs: readonly Pair[]): readonly Pair[] {
+  return [...pairs].sort((a, b) => a.key.compare(b.key));
 }
 
 function writeRevision(target: Buffer, main: number, sub: number): void {
@@ -164,11 +166,11 @@ function writeRevision(target: Buffer, main: number, sub: number): void {
   target.writeBigUInt64BE(BigInt(sub), 9);
 }
 
-function mainOf(key: Buffer): number {
+function readUint64(key: Buffer): number {
   return Number(key.readBigUInt64BE(0));
 }
 
-function bigEndian(value: number | bigint): Buffer {
+function encodeUint64(value: number | bigint): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)));
   return bytes;

@@ -25,12 +25,12 @@ const chunkSize = 32 * 1024;
 
 export class DatabaseFile {
   readonly #buckets: readonly Bucket[];
-  #measuring: Generator<Page, Omit<Meta, 'transaction'>>;
+  #layout: Generator<Page, Omit<Meta, 'transaction'>>;
   #meta: Omit<Meta, 'transaction'> | undefined;
 
   constructor(content: DatabaseContent) {
-    this.#buckets = bucketsOf(content);
-    this.#measuring = pagesOf(this.#buckets);
+    this.#buckets = buildBuckets(content);
+    this.#layout = pagesOf(this.#buckets);
   }
 
   /**
@@ -39,8 +39,8 @@ export class DatabaseFile {
    * known.
    */
   measure(pagesMax = Infinity): boolean {
-    for (let left = pagesMax; left > 0 && this.#meta === undefined; left--) {
-      const step = this.#measuring.next();
+    for (let remaining = pagesMax; remaining > 0 && this.#meta === undefined; remaining--) {
+      const step = this.#layout.next();
       if (step.done === true) this.#meta = step.value;
     }
     return this.#meta !== undefined;
@@ -53,7 +53,7 @@ export class DatabaseFile {
 
   /** The size without the trailing SHA-256 checksum. */
   get databaseBytes(): number {
-    return this.#measured().pages * pageSize;
+    return this.#getMeta().pages * pageSize;
   }
 
   /**
@@ -61,34 +61,34 @@ export class DatabaseFile {
    * omits that last chunk.
    */
   *chunks(): Generator<Buffer> {
-    const meta = this.#measured();
+    const meta = this.#getMeta();
     const hash = createHash('sha256');
-    let waiting: Buffer[] = [metaPage(0, meta), metaPage(1, meta)];
+    let buffered: Buffer[] = [metaPage(0, meta), metaPage(1, meta)];
     let length = 2 * pageSize;
     let pages = 2;
     for (const page of pagesOf(this.#buckets)) {
-      waiting.push(page.render());
+      buffered.push(page.render());
       length += page.count * pageSize;
       pages += page.count;
       if (length < chunkSize) continue;
-      const bytes = Buffer.concat(waiting);
-      const whole = length - (length % chunkSize);
-      for (let at = 0; at < whole; at += chunkSize) {
-        const chunk = bytes.subarray(at, at + chunkSize);
+      const bytes = Buffer.concat(buffered);
+      const fullChunksLength = length - (length % chunkSize);
+      for (let offset = 0; offset < fullChunksLength; offset += chunkSize) {
+        const chunk = bytes.subarray(offset, offset + chunkSize);
         hash.update(chunk);
         yield chunk;
       }
-      waiting = [bytes.subarray(whole)];
-      length -= whole;
+      buffered = [bytes.subarray(fullChunksLength)];
+      length -= fullChunksLength;
     }
     if (pages !== meta.pages) throw new Error('The data changed while it was written.');
-    const last = Buffer.concat(waiting);
-    hash.update(last);
-    if (last.length > 0) yield last;
+    const remainder = Buffer.concat(buffered);
+    hash.update(remainder);
+    if (remainder.length > 0) yield remainder;
     yield hash.digest();
   }
 
-  #measured(): Omit<Meta, 'transaction'> {
+  #getMeta(): Omit<Meta, 'transaction'> {
     this.measure();
     return this.#meta as Omit<Meta, 'transaction'>;
   }
@@ -97,17 +97,17 @@ export class DatabaseFile {
 const noAuth = { auth: [], authRoles: [], authUsers: [] };
 
 /** Returns the buckets sorted by name. */
-function bucketsOf(content: DatabaseContent): readonly Bucket[] {
+function buildBuckets(content: DatabaseContent): readonly Bucket[] {
   const { revisions, leases, progress, auth, members = [] } = content;
   const { auth: settings, authRoles, authUsers } = auth === undefined ? noAuth : authPairs(auth);
-  const empty = (name: string): Bucket => ({ name, pairs: () => [] });
-  const leasePairs = leases.map(leasePair).sort((one, other) => one.key.compare(other.key));
+  const emptyBucket = (name: string): Bucket => ({ name, pairs: () => [] });
+  const leasePairs = leases.map(leasePair).sort((a, b) => a.key.compare(b.key));
   return [
-    empty('alarm'),
+    emptyBucket('alarm'),
     { name: 'auth', pairs: () => settings },
     { name: 'authRoles', pairs: () => authRoles },
     { name: 'authUsers', pairs: () => authUsers },
-    empty('cluster'),
+    emptyBucket('cluster'),
     {
       name: 'key',
       *pairs() {
@@ -116,7 +116,7 @@ function bucketsOf(content: DatabaseContent): readonly Bucket[] {
     },
     { name: 'lease', pairs: () => leasePairs },
     { name: 'members', pairs: () => memberPairs(members) },
-    empty('members_removed'),
+    emptyBucket('members_removed'),
     { name: 'meta', pairs: () => progressPairs(progress, members) },
   ];
 }

@@ -1,19 +1,19 @@
 // Base64 encoding. Like etcd, the decoder accepts both alphabets, with or without padding.
 
-const standard = /^[A-Za-z0-9+/]*={0,2}$/;
-const forUrls = /^[A-Za-z0-9_-]*={0,2}$/;
+const standardAlphabet = /^[A-Za-z0-9+/]*={0,2}$/;
+const urlAlphabet = /^[A-Za-z0-9_-]*={0,2}$/;
 
 /** Returns the bytes as a latin1 string, or undefined if the text is not base64. */
 export function readBase64(text: string): string | undefined {
-  const hasLines = text.includes('\n') || text.includes('\r');
-  const letters = hasLines ? text.replace(/[\r\n]/g, '') : text;
-  if (!standard.test(letters) && !forUrls.test(letters)) return undefined;
+  const hasLineBreaks = text.includes('\n') || text.includes('\r');
+  const stripped = hasLineBreaks ? text.replace(/[\r\n]/g, '') : text;
+  if (!standardAlphabet.test(stripped) && !urlAlphabet.test(stripped)) return undefined;
   // As in Go, line breaks count toward the length that decides whether padding is expected.
   const isPadded = text.length % 4 === 0;
-  const isWhole = isPadded
-    ? letters.length % 4 === 0
-    : !letters.endsWith('=') && letters.length % 4 !== 1;
-  return isWhole ? Buffer.from(letters, 'base64').toString('latin1') : undefined;
+  const hasValidLength = isPadded
+    ? stripped.length % 4 === 0
+    : !stripped.endsWith('=') && stripped.length % 4 !== 1;
+  return hasValidLength ? Buffer.from(stripped, 'base64').toString('latin1') : undefined;
 }
 
 export function writeBase64(bytes: string): string {

@@ -14,13 +14,13 @@ export class JsonError extends Error {
 /** Maximum nesting depth of objects and arrays. */
 const depthMax = 1_000;
 
-const digits = /\d*/y;
-const plainText = /[^"\\\u0000-\u001f]*/y;
-const words: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' };
+const digitsPattern = /\d*/y;
+const unescapedTextPattern = /[^"\\\u0000-\u001f]*/y;
+const literals: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: 'null' };
 
 export class JsonCursor {
   readonly text: string;
-  #at = 0;
+  #offset = 0;
   #depth = 0;
 
   constructor(text: string) {
@@ -30,9 +30,9 @@ export class JsonCursor {
   /** Skips whitespace and returns the offset of the next character. */
   get at(): number {
     for (;;) {
-      const code = this.text.charCodeAt(this.#at);
-      if (code !== 32 && code !== 10 && code !== 13 && code !== 9) return this.#at;
-      this.#at++;
+      const code = this.text.charCodeAt(this.#offset);
+      if (code !== 32 && code !== 10 && code !== 13 && code !== 9) return this.#offset;
+      this.#offset++;
     }
   }
 
@@ -42,143 +42,144 @@ export class JsonCursor {
 
   /** Returns the next character after any whitespace. Throws at the end of the text. */
   peek(): string {
-    return this.text[this.at] ?? cutOff();
+    return this.text[this.at] ?? failAtEof();
   }
 
   /** Skips one value. */
-  skip(place = 'looking for beginning of value'): void {
+  skip(context = 'looking for beginning of value'): void {
     const first = this.peek();
     if (first === '{') this.object(() => this.skip());
     else if (first === '[') this.list(() => this.skip());
     else if (first === '"') this.string();
     else if (first === '-' || isDigit(first)) this.number();
-    else this.word(place);
+    else this.word(context);
   }
 
   /** Reads the object at the cursor. `onMember` must consume each value. */
-  object(member: (name: string, at: number) => void): void {
+  object(onMember: (name: string, nameOffset: number) => void): void {
     this.#enter();
     if (this.peek() !== '}') {
       for (;;) {
-        if (this.peek() !== '"') this.#refuse('looking for beginning of object key string');
-        const at = this.#at;
+        if (this.peek() !== '"') this.#fail('looking for beginning of object key string');
+        const nameOffset = this.#offset;
         const name = this.string();
-        if (this.peek() !== ':') this.#refuse('after object key');
-        this.#at++;
-        member(name, at);
-        const end = this.peek();
-        if (end === '}') break;
-        if (end !== ',') this.#refuse('after object key:value pair');
-        this.#at++;
+        if (this.peek() !== ':') this.#fail('after object key');
+        this.#offset++;
+        onMember(name, nameOffset);
+        const delimiter = this.peek();
+        if (delimiter === '}') break;
+        if (delimiter !== ',') this.#fail('after object key:value pair');
+        this.#offset++;
       }
     }
     this.#leave();
   }
 
   /** Reads the array at the cursor. `onElement` must consume each element. */
-  list(element: () => void): void {
+  list(onElement: () => void): void {
     this.#enter();
     if (this.peek() !== ']') {
       for (;;) {
-        element();
-        const end = this.peek();
-        if (end === ']') break;
-        if (end !== ',') this.#refuse('after array element');
-        this.#at++;
+        onElement();
+        const delimiter = this.peek();
+        if (delimiter === ']') break;
+        if (delimiter !== ',') this.#fail('after array element');
+        this.#offset++;
       }
     }
     this.#leave();
   }
 
   string(): string {
-    const begin = ++this.#at;
-    this.#pass(plainText);
-    if (this.#here() === '"') return this.text.slice(begin, this.#at++);
-    while (this.#here() !== '"') {
-      if (this.#here() !== '\\') this.#refuse('in string literal');
-      this.#at++;
-      this.#escape();
-      this.#pass(plainText);
+    const start = ++this.#offset;
+    this.#skipPattern(unescapedTextPattern);
+    if (this.#current() === '"') return this.text.slice(start, this.#offset++);
+    while (this.#current() !== '"') {
+      if (this.#current() !== '\\') this.#fail('in string literal');
+      this.#offset++;
+      this.#skipEscape();
+      this.#skipPattern(unescapedTextPattern);
     }
-    this.#at++;
-    return JSON.parse(this.text.slice(begin - 1, this.#at)) as string;
+    this.#offset++;
+    return JSON.parse(this.text.slice(start - 1, this.#offset)) as string;
   }
 
   /** Returns the number at the cursor as it is written. */
   number(): string {
-    const begin = this.#at;
-    if (this.#here() === '-') this.#at++;
-    if (this.text[this.#at] === '0') this.#at++;
-    else this.#digits('in numeric literal');
-    if (this.text[this.#at] === '.') {
-      this.#at++;
-      this.#digits('after decimal point in numeric literal');
+    const start = this.#offset;
+    if (this.#current() === '-') this.#offset++;
+    if (this.text[this.#offset] === '0') this.#offset++;
+    else this.#skipDigits('in numeric literal');
+    if (this.text[this.#offset] === '.') {
+      this.#offset++;
+      this.#skipDigits('after decimal point in numeric literal');
     }
-    if (/[eE]/.test(this.text[this.#at] ?? '')) {
-      this.#at++;
-      if (/[+-]/.test(this.text[this.#at] ?? '')) this.#at++;
-      this.#digits('in exponent of numeric literal');
+    if (/[eE]/.test(this.text[this.#offset] ?? '')) {
+      this.#offset++;
+      if (/[+-]/.test(this.text[this.#offset] ?? '')) this.#offset++;
+      this.#skipDigits('in exponent of numeric literal');
     }
-    return this.text.slice(begin, this.#at);
+    return this.text.slice(start, this.#offset);
   }
 
   /** Reads `true`, `false` or `null`. `context` completes the error message if there is none. */
-  word(place = 'looking for beginning of value'): string {
-    const word = words[this.peek()] ?? this.#refuse(place);
-    for (const letter of word) {
-      if (this.#here() !== letter) this.#refuse(`in literal ${word} (expecting ${quoted(letter)})`);
-      this.#at++;
+  word(context = 'looking for beginning of value'): string {
+    const literal = literals[this.peek()] ?? this.#fail(context);
+    for (const letter of literal) {
+      if (this.#current() !== letter)
+        this.#fail(`in literal ${literal} (expecting ${quoteCharacter(letter)})`);
+      this.#offset++;
     }
-    return word;
+    return literal;
   }
 
   /** Throws Go's error for the character at the cursor. */
-  #refuse(place: string): never {
-    const character = String.fromCodePoint(this.text.codePointAt(this.#at) ?? cutOff());
-    throw new JsonError(`invalid character ${quoted(character)} ${place}`);
+  #fail(context: string): never {
+    const character = String.fromCodePoint(this.text.codePointAt(this.#offset) ?? failAtEof());
+    throw new JsonError(`invalid character ${quoteCharacter(character)} ${context}`);
   }
 
   /** Returns the character at the cursor. Throws at the end of the text. */
-  #here(): string {
-    return this.text[this.#at] ?? cutOff();
+  #current(): string {
+    return this.text[this.#offset] ?? failAtEof();
   }
 
   /** Advances past the match of a sticky pattern, which may be empty. */
-  #pass(pattern: RegExp): void {
-    pattern.lastIndex = this.#at;
+  #skipPattern(pattern: RegExp): void {
+    pattern.lastIndex = this.#offset;
     pattern.test(this.text);
-    this.#at = pattern.lastIndex;
+    this.#offset = pattern.lastIndex;
   }
 
   /** Consumes an opening brace or bracket. */
   #enter(): void {
     if (++this.#depth > depthMax) throw new JsonError('exceeded max depth');
-    this.#at++;
+    this.#offset++;
   }
 
   /** Consumes a closing brace or bracket. */
   #leave(): void {
-    this.#at++;
+    this.#offset++;
     this.#depth--;
   }
 
-  #escape(): void {
-    const kind = this.#here();
-    if (!'"\\/bfnrtu'.includes(kind)) this.#refuse('in string escape code');
-    this.#at++;
-    for (let left = kind === 'u' ? 4 : 0; left > 0; left--) {
-      if (!/[\da-fA-F]/.test(this.#here())) this.#refuse('in \\u hexadecimal character escape');
-      this.#at++;
+  #skipEscape(): void {
+    const kind = this.#current();
+    if (!'"\\/bfnrtu'.includes(kind)) this.#fail('in string escape code');
+    this.#offset++;
+    for (let remaining = kind === 'u' ? 4 : 0; remaining > 0; remaining--) {
+      if (!/[\da-fA-F]/.test(this.#current())) this.#fail('in \\u hexadecimal character escape');
+      this.#offset++;
     }
   }
 
-  #digits(place: string): void {
-    if (!isDigit(this.#here())) this.#refuse(place);
-    this.#pass(digits);
+  #skipDigits(context: string): void {
+    if (!isDigit(this.#current())) this.#fail(context);
+    this.#skipPattern(digitsPattern);
   }
 }
 
-function cutOff(): never {
+function failAtEof(): never {
   throw new JsonError('unexpected EOF');
 }
 
@@ -186,7 +187,7 @@ export function isDigit(character: string): boolean {
   return character >= '0' && character <= '9';
 }
 
-function quoted(character: string): string {
+function quoteCharacter(character: string): string {
   if (character === "'") return "'\\''";
   if (character === '"') return "'\"'";
   return `'${JSON.stringify(character).slice(1, -1)}'`;

@@ -8,9 +8,9 @@ import { hasLists } from '../wire/size.js';
 import { answerStyle, lineStyle, memberOf, membersOf, valueOf } from './write.js';
 import type { Style } from './write.js';
 
-const partLength = 64 * 1024;
+const chunkLength = 64 * 1024;
 
-type Parts = Generator<string, undefined, undefined>;
+type Chunks = Generator<string, undefined, undefined>;
 
 /**
  * Yields the output of `writeJson` in chunks of about 64 KiB. The message must not change until the
@@ -19,7 +19,7 @@ type Parts = Generator<string, undefined, undefined>;
 export function writeJsonInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
-): Parts | undefined {
+): Chunks | undefined {
   return isShort(type, message) ? undefined : jsonInParts(type, message);
 }
 
@@ -27,64 +27,64 @@ export function writeJsonInParts<T extends object>(
 export function writeJsonResultInParts<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
-): Parts | undefined {
-  return isShort(type, message) ? undefined : resultInParts(type, message);
+): Chunks | undefined {
+  return isShort(type, message) ? undefined : resultChunks(type, message);
 }
 
-function* resultInParts(table: MessageTable, message: object): Parts {
+function* resultChunks(table: MessageTable, message: object): Chunks {
   yield '{"result":';
-  yield* jsonInParts(table, message, partLength, lineStyle);
+  yield* jsonInParts(table, message, chunkLength, lineStyle);
   yield '}\n';
 }
 
 export function* jsonInParts(
   table: MessageTable,
   message: object,
-  length = partLength,
+  length = chunkLength,
   style = answerStyle,
-): Parts {
-  let part = '';
-  for (const text of textsOf(table, message, style)) {
-    part += text;
-    if (part.length < length) continue;
-    yield part;
-    part = '';
+): Chunks {
+  let chunk = '';
+  for (const text of generateFragments(table, message, style)) {
+    chunk += text;
+    if (chunk.length < length) continue;
+    yield chunk;
+    chunk = '';
   }
-  if (part !== '') yield part;
+  if (chunk !== '') yield chunk;
 }
 
-function* textsOf(
+function* generateFragments(
   table: MessageTable,
   message: object,
   style: Style,
 ): Generator<string, void, undefined> {
   const values = message as Readonly<Record<string, unknown>>;
   // The first member is preceded by the brace, and the others by a comma.
-  let opening = '{';
+  let separator = '{';
   for (const member of membersOf(table)) {
     const { name, field, label } = member;
     const value = values[name];
-    const inner = field.message?.();
-    const within = inner !== undefined && hasLists(layoutOf(inner));
-    if (inner === undefined || value === undefined || !(field.repeated || within)) {
+    const nestedType = field.message?.();
+    const hasNestedLists = nestedType !== undefined && hasLists(layoutOf(nestedType));
+    if (nestedType === undefined || value === undefined || !(field.repeated || hasNestedLists)) {
       const text = memberOf(member, values, style);
       if (text === '') continue;
-      yield opening + text.slice(style.comma.length);
+      yield separator + text.slice(style.comma.length);
     } else if (field.repeated) {
       const elements = value as readonly object[];
       if (elements.length === 0) continue;
-      yield `${opening}${label}[`;
+      yield `${separator}${label}[`;
       for (const [index, element] of elements.entries()) {
         if (index > 0) yield style.comma;
-        if (within) yield* textsOf(inner, element, style);
+        if (hasNestedLists) yield* generateFragments(nestedType, element, style);
         else yield valueOf(field, element, style);
       }
       yield ']';
     } else {
-      yield opening + label;
-      yield* textsOf(inner, value as object, style);
+      yield separator + label;
+      yield* generateFragments(nestedType, value as object, style);
     }
-    opening = style.comma;
+    separator = style.comma;
   }
-  yield opening === '{' ? '{}' : '}';
+  yield separator === '{' ? '{}' : '}';
 }

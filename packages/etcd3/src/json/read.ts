@@ -19,17 +19,17 @@ import { ValueEnd } from './value-end.js';
  */
 export function readJson<T extends object>(type: MessageType<T>, body: Uint8Array | string): T {
   const text = typeof body === 'string' ? body : Buffer.from(body).toString();
-  const isBroken = typeof body !== 'string' && !isUtf8(body);
+  const hasInvalidUtf8 = typeof body !== 'string' && !isUtf8(body);
   const cursor = new JsonCursor(text);
-  const from = cursor.at;
+  const start = cursor.at;
   if (cursor.isAtEnd()) return type.blank() as T;
   try {
-    return new MessageReader(cursor, isBroken).message(type) as T;
+    return new MessageReader(cursor, hasInvalidUtf8).message(type) as T;
   } catch (error) {
-    if (!(error instanceof Misfit)) throw error;
+    if (!(error instanceof MismatchError)) throw error;
     // A syntax error anywhere in the value takes precedence.
     new JsonCursor(text).skip();
-    throw new JsonError(error.told(text.slice(from), from));
+    throw new JsonError(error.told(text.slice(start), start));
   }
 }
 
@@ -38,7 +38,7 @@ export type JsonMessages<T> = {
    * Returns the messages that this chunk completes. An invalid message throws, but only after the
    * valid ones before it have been returned.
    */
-  readonly push: (piece: Uint8Array | string) => readonly T[];
+  readonly push: (chunk: Uint8Array | string) => readonly T[];
   /** Throws if the body ended inside a message, or had invalid data after the last one. */
   readonly end: () => void;
 };
@@ -47,30 +47,30 @@ export type JsonMessages<T> = {
 export function readJsonMessages<T extends object>(type: MessageType<T>): JsonMessages<T> {
   const decoder = new StringDecoder('utf8');
   const valueEnd = new ValueEnd();
-  let begun = '';
+  let partial = '';
   let failure: Error | undefined;
   return {
-    push: (piece) => {
+    push: (chunk) => {
       if (failure !== undefined) throw failure;
-      let text = typeof piece === 'string' ? piece : decoder.write(Buffer.from(piece));
+      let text = typeof chunk === 'string' ? chunk : decoder.write(Buffer.from(chunk));
       const messages: T[] = [];
       try {
         for (let end = valueEnd.find(text); end !== undefined; end = valueEnd.find(text)) {
-          messages.push(readJson(type, begun + text.slice(0, end)));
+          messages.push(readJson(type, partial + text.slice(0, end)));
           text = text.slice(end);
-          begun = '';
+          partial = '';
         }
       } catch (error) {
         failure = error as Error;
         // Return the valid messages first. The next call throws.
         if (messages.length === 0) throw error;
       }
-      begun += text;
+      partial += text;
       return messages;
     },
     end: () => {
       if (failure !== undefined) throw failure;
-      if (begun.trim() !== '') readJson(type, begun);
+      if (partial.trim() !== '') readJson(type, partial);
     },
   };
 }
@@ -87,45 +87,45 @@ export function readJsonResult<T extends object>(
   let result: T | undefined;
   if (cursor.peek() === '{') {
     cursor.object((name) => {
-      const from = cursor.at;
+      const start = cursor.at;
       cursor.skip();
-      if (name === 'result') result = readJson(type, line.slice(from, cursor.at));
+      if (name === 'result') result = readJson(type, line.slice(start, cursor.at));
     });
   }
   if (result !== undefined) return { result };
-  const { error } = JSON.parse(line) as { error?: FailureInJson };
+  const { error } = JSON.parse(line) as { error?: JsonFailure };
   const code = error?.code ?? error?.grpc_code ?? 2;
   return { failure: { code, message: error?.message ?? line } };
 }
 
 /** etcd 3.4 and earlier use `grpc_code`. */
-type FailureInJson = {
+type JsonFailure = {
   readonly code?: number;
   readonly grpc_code?: number;
   readonly message?: string;
 };
 
-type Known = {
+type FieldInfo = {
   readonly name: string;
   readonly field: Field;
   readonly jsonName: string;
   readonly index: number;
 };
-const fieldsOfTables = new WeakMap<MessageTable, ReadonlyMap<string, Known>>();
+const fieldIndexCache = new WeakMap<MessageTable, ReadonlyMap<string, FieldInfo>>();
 
 /** Indexes a message's fields by both their .proto and their camel case names. */
-function fieldsOf(table: MessageTable): ReadonlyMap<string, Known> {
-  const before = fieldsOfTables.get(table);
-  if (before !== undefined) return before;
-  const fields = new Map<string, Known>();
+function indexFields(table: MessageTable): ReadonlyMap<string, FieldInfo> {
+  const cached = fieldIndexCache.get(table);
+  if (cached !== undefined) return cached;
+  const fields = new Map<string, FieldInfo>();
   for (const [index, [name, field]] of Object.entries(table.fields).entries()) {
     const protoName = protoNameOf(name, field);
     const jsonName = protoName.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
-    const known = { name, field, jsonName, index };
-    fields.set(protoName, known);
-    fields.set(jsonName, known);
+    const fieldInfo = { name, field, jsonName, index };
+    fields.set(protoName, fieldInfo);
+    fields.set(jsonName, fieldInfo);
   }
-  fieldsOfTables.set(table, fields);
+  fieldIndexCache.set(table, fields);
   return fields;
 }
 
@@ -140,94 +140,94 @@ const oneofNames: Readonly<Record<string, string>> = {
 class MessageReader {
   readonly #cursor: JsonCursor;
   /** Whether the input had invalid UTF-8, which appears as U+FFFD in the text. */
-  readonly #isBroken: boolean;
+  readonly #hasInvalidUtf8: boolean;
 
-  constructor(cursor: JsonCursor, isBroken: boolean) {
+  constructor(cursor: JsonCursor, hasInvalidUtf8: boolean) {
     this.#cursor = cursor;
-    this.#isBroken = isBroken;
+    this.#hasInvalidUtf8 = hasInvalidUtf8;
   }
 
   message(table: MessageTable): object {
     const cursor = this.#cursor;
     const message = table.blank();
-    if (cursor.peek() !== '{') throw unexpected(cursor.at);
-    const fields = fieldsOf(table);
+    if (cursor.peek() !== '{') throw unexpectedTokenError(cursor.at);
+    const fields = indexFields(table);
     const seen: boolean[] = [];
-    let isChosen = false;
-    cursor.object((written, at) => {
-      const known = fields.get(written);
-      if (known === undefined) {
-        this.#pass();
+    let hasOneof = false;
+    cursor.object((jsonKey, offset) => {
+      const fieldInfo = fields.get(jsonKey);
+      if (fieldInfo === undefined) {
+        this.#skipUnknown();
         return;
       }
-      const { name, field, index } = known;
-      if (seen[index] === true) throw new Misfit(at, (raw) => `duplicate field ${raw}`);
+      const { name, field, index } = fieldInfo;
+      if (seen[index] === true) throw new MismatchError(offset, (raw) => `duplicate field ${raw}`);
       seen[index] = true;
       if (cursor.peek() === 'n') {
         cursor.word();
         return;
       }
       if (field.oneof === true) {
-        if (isChosen) throw chosenTwice(table, at);
-        isChosen = true;
+        if (hasOneof) throw duplicateOneofError(table, offset);
+        hasOneof = true;
       }
-      message[name] = field.repeated ? this.#list(known) : this.#value(known);
+      message[name] = field.repeated ? this.#readList(fieldInfo) : this.#readValue(fieldInfo);
     });
     return message;
   }
 
   /** Skips the value of an unknown field, but still rejects invalid text in it. */
-  #pass(): void {
-    const from = this.#cursor.at;
+  #skipUnknown(): void {
+    const start = this.#cursor.at;
     this.#cursor.skip();
-    const passed = this.#cursor.text.slice(from, this.#cursor.at);
-    if (this.#isBroken && passed.includes('\ufffd')) throw brokenText(from);
-    if (halfEscape.test(passed)) throw halfCharacter(from);
+    const skipped = this.#cursor.text.slice(start, this.#cursor.at);
+    if (this.#hasInvalidUtf8 && skipped.includes('\ufffd')) throw invalidUtf8Error(start);
+    if (loneSurrogateEscape.test(skipped)) throw loneSurrogateError(start);
   }
 
-  #list(known: Known): unknown {
+  #readList(fieldInfo: FieldInfo): unknown {
     const cursor = this.#cursor;
-    if (cursor.peek() !== '[') throw unexpected(cursor.at);
+    if (cursor.peek() !== '[') throw unexpectedTokenError(cursor.at);
     const list: unknown[] = [];
-    cursor.list(() => list.push(this.#value(known)));
+    cursor.list(() => list.push(this.#readValue(fieldInfo)));
     return list;
   }
 
-  #value({ field, jsonName }: Known): unknown {
+  #readValue({ field, jsonName }: FieldInfo): unknown {
     if (field.kind === 'message') return this.message((field.message as () => MessageTable)());
-    const at = this.#cursor.at;
-    const value = this.#scalar(field);
+    const offset = this.#cursor.at;
+    const value = this.#readScalar(field);
     if (value !== undefined) return value;
     const kind = protoKinds[field.kind];
-    throw new Misfit(at, (raw) => `invalid value for ${kind} field ${jsonName}: ${raw}`);
+    throw new MismatchError(offset, (raw) => `invalid value for ${kind} field ${jsonName}: ${raw}`);
   }
 
   /** Returns undefined if the value at the cursor is invalid for the field. */
-  #scalar(field: Field): unknown {
+  #readScalar(field: Field): unknown {
     switch (field.kind) {
       case 'int':
-        return asNumber(this.#integer(-(2n ** 63n), 2n ** 63n));
+        return asNumber(this.#readInteger(-(2n ** 63n), 2n ** 63n));
       case 'uint':
-        return asNumber(this.#integer(0n, 2n ** 64n));
+        return asNumber(this.#readInteger(0n, 2n ** 64n));
       case 'uint32':
-        return asNumber(this.#integer(0n, 2n ** 32n));
+        return asNumber(this.#readInteger(0n, 2n ** 32n));
       case 'id':
-        return this.#integer(-(2n ** 63n), 2n ** 63n);
+        return this.#readInteger(-(2n ** 63n), 2n ** 63n);
       case 'uid':
-        return this.#integer(0n, 2n ** 64n);
+        return this.#readInteger(0n, 2n ** 64n);
       case 'bool':
         return 'tf'.includes(this.#cursor.peek()) ? this.#cursor.word() === 'true' : undefined;
       case 'bytes': {
-        const text = this.#text();
+        const text = this.#readString();
         return text === undefined ? undefined : readBase64(text);
       }
       case 'text':
-        return this.#text();
+        return this.#readString();
       case 'enum': {
-        const name = this.#text();
+        const name = this.#readString();
         // An unknown name yields the first enum value.
         if (name !== undefined) return Math.max(0, field.names?.indexOf(name) ?? 0);
-        return asNumber(this.#integer(-(2n ** 31n), 2n ** 31n));
+        return asNumber(this.#readInteger(-(2n ** 31n), 2n ** 31n));
       }
       case 'message':
         return undefined;
@@ -235,25 +235,25 @@ class MessageReader {
   }
 
   /** Returns undefined if the value at the cursor is not a string. */
-  #text(): string | undefined {
+  #readString(): string | undefined {
     if (this.#cursor.peek() !== '"') return undefined;
-    const { at } = this.#cursor;
+    const { at: offset } = this.#cursor;
     const text = this.#cursor.string();
-    if (this.#isBroken && text.includes('\ufffd')) throw brokenText(at);
-    if (halfOfPair.test(text)) throw halfCharacter(at);
+    if (this.#hasInvalidUtf8 && text.includes('\ufffd')) throw invalidUtf8Error(offset);
+    if (loneSurrogate.test(text)) throw loneSurrogateError(offset);
     return text;
   }
 
-  #integer(from: bigint, below: bigint): bigint | undefined {
+  #readInteger(min: bigint, limit: bigint): bigint | undefined {
     const first = this.#cursor.peek();
     const isNumber = first === '-' || isDigit(first);
-    const digits = isNumber ? this.#cursor.number() : this.#text();
+    const digits = isNumber ? this.#cursor.number() : this.#readString();
     const value = digits === undefined ? undefined : readInteger(digits);
-    return value === undefined || value < from || value >= below ? undefined : value;
+    return value === undefined || value < min || value >= limit ? undefined : value;
   }
 }
 
-const halfOfPair = /\p{Surrogate}/u;
+const loneSurrogate = /\p{Surrogate}/u;
 
 function asNumber(value: bigint | undefined): number | undefined {
   return value === undefined ? undefined : Number(value);
@@ -276,18 +276,18 @@ const protoKinds: Readonly<Record<Field['kind'], string>> = {
  * Builds an error message from the offending token and the text from there on. Returns undefined if
  * Go's parser would report an unexpected EOF.
  */
-type Words = (raw: string, rest: string) => string | undefined;
+type Describe = (raw: string, rest: string) => string | undefined;
 
 /** Valid JSON that does not match the message type, with the offset of the mismatch. */
-class Misfit extends Error {
-  readonly #at: number;
-  readonly #words: Words;
+class MismatchError extends Error {
+  readonly #offset: number;
+  readonly #describe: Describe;
   readonly #isSyntax: boolean;
 
-  constructor(at: number, words: Words, isSyntax = false) {
+  constructor(offset: number, describe: Describe, isSyntax = false) {
     super();
-    this.#at = at;
-    this.#words = words;
+    this.#offset = offset;
+    this.#describe = describe;
     this.#isSyntax = isSyntax;
   }
 
@@ -295,13 +295,13 @@ class Misfit extends Error {
    * Formats the error for `text`, which begins at offset `start`. The non-breaking space after
    * "proto:" matches etcd's build.
    */
-  told(text: string, from: number): string {
-    const lines = text.slice(0, this.#at - from).split('\n');
-    const place = `(line ${lines.length}:${Array.from(lines.at(-1) ?? '').length + 1})`;
-    const rest = text.slice(this.#at - from);
-    const words = this.#words(firstToken(rest), rest);
-    if (words === undefined) return 'proto:\u00a0unexpected EOF';
-    return `proto:\u00a0${this.#isSyntax ? 'syntax error ' : ''}${place}: ${words}`;
+  told(text: string, start: number): string {
+    const lines = text.slice(0, this.#offset - start).split('\n');
+    const position = `(line ${lines.length}:${Array.from(lines.at(-1) ?? '').length + 1})`;
+    const rest = text.slice(this.#offset - start);
+    const description = this.#describe(firstToken(rest), rest);
+    if (description === undefined) return 'proto:\u00a0unexpected EOF';
+    return `proto:\u00a0${this.#isSyntax ? 'syntax error ' : ''}${position}: ${description}`;
   }
 }
 
@@ -312,32 +312,32 @@ function firstToken(text: string): string {
   return text.slice(0, cursor.at).trimEnd();
 }
 
-function unexpected(at: number): Misfit {
-  return new Misfit(at, (raw) => `unexpected token ${raw}`, true);
+function unexpectedTokenError(offset: number): MismatchError {
+  return new MismatchError(offset, (raw) => `unexpected token ${raw}`, true);
 }
 
-function brokenText(at: number): Misfit {
-  return new Misfit(at, () => 'invalid UTF-8 in string', true);
+function invalidUtf8Error(offset: number): MismatchError {
+  return new MismatchError(offset, () => 'invalid UTF-8 in string', true);
 }
 
 /** Matches a surrogate escape that lacks its partner and follows an even number of backslashes. */
-const halfEscape =
+const loneSurrogateEscape =
   /(?<!\\)(?:\\\\)*\\u(?:d[89ab][\da-f]{2}(?!\\ud[c-f])|(?<!\\ud[89ab][\da-f]{2}\\u)d[c-f][\da-f]{2})/i;
 
 /** The error for an unpaired surrogate escape. Go quotes the six characters that follow it. */
-function halfCharacter(at: number): Misfit {
-  const words: Words = (_raw, rest) => {
-    const [half = ''] = halfEscape.exec(rest) ?? [];
-    const from = rest.search(halfEscape) + half.length;
-    const behind = rest.slice(from, from + 6);
-    return behind.length < 6
+function loneSurrogateError(offset: number): MismatchError {
+  const describe: Describe = (_raw, rest) => {
+    const [escape = ''] = loneSurrogateEscape.exec(rest) ?? [];
+    const start = rest.search(loneSurrogateEscape) + escape.length;
+    const following = rest.slice(start, start + 6);
+    return following.length < 6
       ? undefined
-      : `invalid escape code ${JSON.stringify(behind)} in string`;
+      : `invalid escape code ${JSON.stringify(following)} in string`;
   };
-  return new Misfit(at, words, true);
+  return new MismatchError(offset, describe, true);
 }
 
-function chosenTwice({ name }: MessageTable, at: number): Misfit {
+function duplicateOneofError({ name }: MessageTable, offset: number): MismatchError {
   const oneof = `etcdserverpb.${name}.${oneofNames[name] ?? ''}`;
-  return new Misfit(at, (raw) => `error parsing ${raw}, oneof ${oneof} is already set`);
+  return new MismatchError(offset, (raw) => `error parsing ${raw}, oneof ${oneof} is already set`);
 }

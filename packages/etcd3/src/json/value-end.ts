@@ -14,8 +14,8 @@ export class ValueEnd {
    * does not start an object or array ends at once, so that the parser can report the error.
    */
   find(text: string): number | undefined {
-    for (let at = 0; at < text.length; at++) {
-      const character = text.charCodeAt(at);
+    for (let offset = 0; offset < text.length; offset++) {
+      const character = text.charCodeAt(offset);
       if (this.#inString) {
         if (this.#escaped) this.#escaped = false;
         else if (character === backslash) this.#escaped = true;
@@ -25,7 +25,7 @@ export class ValueEnd {
       } else if (isOpening(character)) {
         this.#depth++;
       } else if (isClosing(character) && this.#depth > 0) {
-        if (--this.#depth === 0) return at + 1;
+        if (--this.#depth === 0) return offset + 1;
       } else if (this.#depth === 0 && character > 32) {
         return text.length;
       }

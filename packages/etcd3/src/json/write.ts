@@ -21,7 +21,7 @@ export const lineStyle: Style = {
 };
 
 export function writeJson<T extends object>(type: MessageType<T>, message: Sparse<T>): string {
-  return objectOf(type, message, answerStyle);
+  return formatObject(type, message, answerStyle);
 }
 
 /** Encodes one message of a stream, including its newline. */
@@ -29,21 +29,21 @@ export function writeJsonResult<T extends object>(
   type: MessageType<T>,
   message: Sparse<T>,
 ): string {
-  return `{"result":${objectOf(type, message, lineStyle)}}\n`;
+  return `{"result":${formatObject(type, message, lineStyle)}}\n`;
 }
 
 /** Encodes the body of an error response. `httpStatusOf` gives its status. */
 export function writeJsonFailure(failure: Failure): string {
-  return failureIn(failure, answerStyle);
+  return formatFailure(failure, answerStyle);
 }
 
 /** Encodes the last line of a failed stream, which may be its only line. */
 export function writeJsonStreamFailure(failure: Failure): string {
-  return `{"error":${failureIn(failure, lineStyle)}}\n`;
+  return `{"error":${formatFailure(failure, lineStyle)}}\n`;
 }
 
-function failureIn({ code, message }: Failure, { comma, quoted }: Style): string {
-  return `{"code":${code}${comma}"message":${quoted(message)}}`;
+function formatFailure({ code, message }: Failure, { comma, quoted: quote }: Style): string {
+  return `{"code":${code}${comma}"message":${quote(message)}}`;
 }
 
 const httpStatuses: Readonly<Record<number, readonly [status: number, text: string]>> = {
@@ -69,21 +69,21 @@ export function httpStatusOf(code: number): { readonly status: number; readonly 
   return { status, text };
 }
 
-export type Member = { readonly name: string; readonly field: Field; readonly label: string };
-const membersOfTables = new WeakMap<MessageTable, readonly Member[]>();
+export type JsonMember = { readonly name: string; readonly field: Field; readonly label: string };
+const jsonMembersCache = new WeakMap<MessageTable, readonly JsonMember[]>();
 
-export function membersOf(table: MessageTable): readonly Member[] {
-  let members = membersOfTables.get(table);
+export function membersOf(table: MessageTable): readonly JsonMember[] {
+  let members = jsonMembersCache.get(table);
   if (members === undefined) {
     members = Object.entries(table.fields).map(([name, field]) => {
       return { name, field, label: `"${protoNameOf(name, field)}":` };
     });
-    membersOfTables.set(table, members);
+    jsonMembersCache.set(table, members);
   }
   return members;
 }
 
-function objectOf(table: MessageTable, message: object, style: Style): string {
+function formatObject(table: MessageTable, message: object, style: Style): string {
   const values = message as Readonly<Record<string, unknown>>;
   let json = '';
   for (const member of membersOf(table)) json += memberOf(member, values, style);
@@ -92,7 +92,7 @@ function objectOf(table: MessageTable, message: object, style: Style): string {
 
 /** Formats a field with a leading comma. Returns '' if the field is omitted. */
 export function memberOf(
-  { name, field, label }: Member,
+  { name, field, label }: JsonMember,
   values: Readonly<Record<string, unknown>>,
   style: Style,
 ): string {
@@ -101,8 +101,8 @@ export function memberOf(
   if (field.repeated) {
     const elements = value as readonly unknown[];
     if (elements.length === 0) return '';
-    const written = elements.map((element) => valueOf(field, element, style));
-    return `${comma}${label}[${written.join(comma)}]`;
+    const formatted = elements.map((element) => valueOf(field, element, style));
+    return `${comma}${label}[${formatted.join(comma)}]`;
   }
   const isSent = field.target === undefined ? value !== field.zero : isTarget(field, values);
   return isSent ? `${comma}${label}${valueOf(field, value, style)}` : '';
@@ -116,7 +116,7 @@ export function valueOf(field: Field, value: unknown, style: Style): string {
   switch (field.kind) {
     case 'int':
     case 'uint':
-      return `"${integerOf(value as number)}"`;
+      return `"${formatInteger(value as number)}"`;
     case 'id':
     case 'uid':
       return `"${value as bigint}"`;
@@ -132,11 +132,11 @@ export function valueOf(field: Field, value: unknown, style: Style): string {
       return name === undefined ? String(value) : `"${name}"`;
     }
     case 'message':
-      return objectOf((field.message as () => MessageTable)(), value as object, style);
+      return formatObject((field.message as () => MessageTable)(), value as object, style);
   }
 }
 
 /** Clamps to the maximum int64, which a JavaScript number rounds up to a value that Go would reject. */
-function integerOf(value: number): string {
+function formatInteger(value: number): string {
   return value < 2 ** 63 ? String(value) : '9223372036854775807';
 }

@@ -40,47 +40,47 @@ export function encodeAuthData({ enabled, revision, users, roles }: AuthData): B
   return authRecord.encode({
     enabled,
     revision,
-    users: users.map(recordOfUser),
-    roles: roles.map(recordOfRole),
+    users: users.map(toUserRecord),
+    roles: roles.map(toRoleRecord),
   });
 }
 
 export function decodeAuthData(bytes: Uint8Array): AuthData {
   const { enabled, revision, users, roles } = authRecord.decode(bytes);
-  return { enabled, revision, users: users.map(userOf), roles: roles.map(roleOf) };
+  return { enabled, revision, users: users.map(fromUserRecord), roles: roles.map(fromRoleRecord) };
 }
 
 export function encodeUser(user: User): Buffer {
-  return userRecord.encode(recordOfUser(user));
+  return userRecord.encode(toUserRecord(user));
 }
 
 export function decodeUser(bytes: Uint8Array): User {
-  return userOf(userRecord.decode(bytes));
+  return fromUserRecord(userRecord.decode(bytes));
 }
 
 export function encodeRole(role: Role): Buffer {
-  return roleRecord.encode(recordOfRole(role));
+  return roleRecord.encode(toRoleRecord(role));
 }
 
 export function decodeRole(bytes: Uint8Array): Role {
-  return roleOf(roleRecord.decode(bytes));
+  return fromRoleRecord(roleRecord.decode(bytes));
 }
 
-function recordOfUser({ name, password, roles, noPassword }: User) {
+function toUserRecord({ name, password, roles, noPassword }: User) {
   return { name, password, roles, options: { noPassword } };
 }
 
-function recordOfRole({ name, permissions }: Role) {
+function toRoleRecord({ name, permissions }: Role) {
   return { name, keyPermission: permissions };
 }
 
 type UserRecord = ReturnType<typeof userRecord.decode>;
 type RoleRecord = ReturnType<typeof roleRecord.decode>;
 
-function userOf({ name, password, roles, options }: UserRecord): User {
+function fromUserRecord({ name, password, roles, options }: UserRecord): User {
   return { name, password, roles, noPassword: options?.noPassword ?? false };
 }
 
-function roleOf({ name, keyPermission }: RoleRecord): Role {
+function fromRoleRecord({ name, keyPermission }: RoleRecord): Role {
   return { name, permissions: keyPermission };
 }

@@ -39,13 +39,13 @@ export const keyValue = new MessageType<KeyValue>(
   () => ({ key: '', createRevision: 0, modRevision: 0, version: 0, value: '', lease: 0n }),
 );
 
-export const event = new MessageType<Sent<Event>>('Event', {
+export const event = new MessageType<WireEvent<Event>>('Event', {
   type: enumerated(1, ['PUT', 'DELETE']),
   kv: inner(2, () => keyValue),
   prevKv: inner(3, () => keyValue),
 });
 /** A decoded event, whose `kv` may be absent. */
-type Sent<E extends Event> = Omit<E, 'kv'> & { readonly kv: KeyValue | undefined };
+type WireEvent<E extends Event> = Omit<E, 'kv'> & { readonly kv: KeyValue | undefined };
 
 export const rangeRequest = new MessageType<RangeRequest>(
   'RangeRequest',

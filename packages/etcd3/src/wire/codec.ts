@@ -28,7 +28,7 @@ export type Slot = {
   /** The field number and wire type, as they precede a value. */
   readonly tag: number;
   readonly wireType: number;
-  readonly read: (reader: WireReader, before: unknown) => unknown;
+  readonly read: (reader: WireReader, existing: unknown) => unknown;
   readonly write: (value: unknown) => void;
   /** The layout of a nested message. */
   readonly inner?: Layout;
@@ -63,8 +63,8 @@ export function codecOf(table: MessageTable): Codec {
 }
 
 export function layoutOf(table: MessageTable): Layout {
-  const known = layouts.get(table);
-  if (known !== undefined) return known;
+  const cached = layouts.get(table);
+  if (cached !== undefined) return cached;
   const slots: Slot[] = [];
   const byNumber: Slot[] = [];
   const layout = { table, slots, byNumber };
@@ -72,13 +72,21 @@ export function layoutOf(table: MessageTable): Layout {
   layouts.set(table, layout);
   for (const [name, field] of Object.entries(table.fields)) {
     const wireType = ['bytes', 'text', 'message'].includes(field.kind) ? 2 : 0;
-    const rivals: Slot[] = [];
+    const oneofSiblings: Slot[] = [];
     const tag = field.number * 8 + wireType;
-    const joins = field.kind === 'message' && field.oneof !== true;
-    const slot = { name, field, tag, wireType, joins, rivals, ...valueCodec(field) };
+    const isMerged = field.kind === 'message' && field.oneof !== true;
+    const slot = {
+      name,
+      field,
+      tag,
+      wireType,
+      joins: isMerged,
+      rivals: oneofSiblings,
+      ...valueCodec(field),
+    };
     if (field.oneof === true) {
-      for (const other of slots.filter((earlier) => earlier.field.oneof === true)) {
-        rivals.push(other);
+      for (const other of slots.filter((candidate) => candidate.field.oneof === true)) {
+        oneofSiblings.push(other);
         (other.rivals as Slot[]).push(slot);
       }
     }
@@ -121,45 +129,45 @@ function messageCodec(field: Field): Pick<Slot, 'read' | 'write' | 'inner'> {
   const layout = layoutOf(field.message());
   return {
     inner: layout,
-    read: (reader, before) => {
+    read: (reader, existing) => {
       const length = reader.length();
       const outerEnd = reader.end;
       reader.end = reader.at + length;
       if (++reader.depth > depthMax) throw new WireError('exceeded maximum recursion depth');
       // As protobuf requires, a second occurrence is merged into the first.
-      const message = (before as Fields | undefined) ?? layout.table.blank();
+      const message = (existing as Fields | undefined) ?? layout.table.blank();
       decodeInto(layout, reader, message);
       reader.depth--;
       reader.end = outerEnd;
       return message;
     },
     write: (value) => {
-      const before = writer.length;
+      const lengthBefore = writer.length;
       writeFields(layout, value as Fields);
-      writer.int(writer.length - before);
+      writer.int(writer.length - lengthBefore);
     },
   };
 }
 
 function decodeInto(layout: Layout, reader: WireReader, message: Fields): void {
   while (reader.at < reader.end) {
-    const begin = reader.at;
+    const start = reader.at;
     const tag = reader.tag();
     const wireType = tag & 7;
     const number = Math.floor(tag / 8) | 0;
     const slot = layout.byNumber[number];
     if (slot === undefined || wireType === 4) {
       if (wireType === 4 || number <= 0) {
-        reader.at = begin;
-        throw illegalTag(layout, number, reader.uid());
+        reader.at = start;
+        throw illegalTagError(layout, number, reader.uid());
       }
       reader.skip(wireType);
     } else if (slot.field.repeated) {
       readElements(slot, reader, wireType, message);
     } else {
-      if (wireType !== slot.wireType) throw wrongWireType(slot, wireType);
+      if (wireType !== slot.wireType) throw wrongWireTypeError(slot, wireType);
       if (slot.rivals.length > 0) {
-        for (const rival of slot.rivals) message[rival.name] = rival.field.zero;
+        for (const sibling of slot.rivals) message[sibling.name] = sibling.field.zero;
       }
       message[slot.name] = slot.read(reader, slot.joins ? message[slot.name] : undefined);
     }
@@ -177,17 +185,17 @@ function readElements(slot: Slot, reader: WireReader, wireType: number, message:
     const end = reader.length() + reader.at;
     while (reader.at < end) elements.push(slot.read(reader, undefined));
   } else {
-    throw wrongWireType(slot, wireType);
+    throw wrongWireTypeError(slot, wireType);
   }
 }
 
-function illegalTag(layout: Layout, number: number, tag: bigint): WireError {
+function illegalTagError(layout: Layout, number: number, tag: bigint): WireError {
   const { name } = layout.table;
   if ((tag & 7n) === 4n) return new WireError(`proto: ${name}: wiretype end group for non-group`);
   return new WireError(`proto: ${name}: illegal tag ${number} (wire type ${tag})`);
 }
 
-function wrongWireType(slot: Slot, wireType: number): WireError {
+function wrongWireTypeError(slot: Slot, wireType: number): WireError {
   const words = protoNameOf(slot.name, slot.field).split('_');
   const goName = words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('');
   return new WireError(`proto: wrong wireType = ${wireType} for field ${goName}`);
@@ -204,10 +212,10 @@ export function sentValue({ name, field }: Slot, message: Fields): unknown {
 export function writeFields(
   { slots }: Layout,
   message: Fields,
-  begin = 0,
+  start = 0,
   end = slots.length,
 ): void {
-  for (let index = end - 1; index >= begin; index--) {
+  for (let index = end - 1; index >= start; index--) {
     const slot = slots[index] as Slot;
     if (slot.field.repeated) {
       const elements = (message[slot.name] ?? []) as readonly unknown[];
@@ -224,16 +232,16 @@ export function writeFields(
 export function writeElements(
   slot: Slot,
   elements: readonly unknown[],
-  begin: number,
+  start: number,
   end: number,
 ): void {
   const packed = slot.wireType === 0;
-  const before = writer.length;
-  for (let index = end - 1; index >= begin; index--) {
+  const lengthBefore = writer.length;
+  for (let index = end - 1; index >= start; index--) {
     slot.write(elements[index]);
     if (!packed) writer.int(slot.tag);
   }
-  if (!packed || begin === end) return;
-  writer.int(writer.length - before);
+  if (!packed || start === end) return;
+  writer.int(writer.length - lengthBefore);
   writer.int(slot.tag + 2);
 }

@@ -43,7 +43,7 @@ export type MessageTable = {
   readonly blank: () => Record<string, unknown>;
 };
 
-type Of<T> = MessageTable & { readonly decode: (bytes: Uint8Array) => T };
+type TableOf<T> = MessageTable & { readonly decode: (bytes: Uint8Array) => T };
 
 export function int(number: number, protoName?: string): Field<number> {
   return { number, kind: 'int', repeated: false, zero: 0, protoName };
@@ -86,20 +86,20 @@ export function enumerated<N extends number = number>(
 }
 
 /** A nested message. It is passed as a function, because two messages may contain each other. */
-export function inner<T>(number: number, message: () => Of<T>): Field<T | undefined> {
+export function inner<T>(number: number, message: () => TableOf<T>): Field<T | undefined> {
   return { number, kind: 'message', repeated: false, zero: undefined, message };
 }
 
 /** A nested message that belongs to a oneof. */
-export function choice<T>(number: number, message: () => Of<T>): Field<T | undefined> {
+export function choice<T>(number: number, message: () => TableOf<T>): Field<T | undefined> {
   return { ...inner(number, message), oneof: true };
 }
 
 /** Shared by all messages. The decoder replaces it before adding elements. */
-const none: readonly never[] = Object.freeze([]);
+const emptyList: readonly never[] = Object.freeze([]);
 
 export function list<T>(field: Field<T>): Field<readonly NonNullable<T>[]> {
-  return { ...field, repeated: true, zero: none };
+  return { ...field, repeated: true, zero: emptyList };
 }
 
 /** A field of `Compare` that applies when its `target` has this value. */

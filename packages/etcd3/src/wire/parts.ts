@@ -24,21 +24,21 @@ type Part = { readonly size: number; readonly write: () => void };
  * A message with at most this many list elements counts as short, because measuring it would add a
  * quarter to the encoding time.
  */
-const fewElements = 4;
+const shortElementsMax = 4;
 /** Messages up to this size are encoded in one go. */
 const shortBytesMax = 128 * 1024;
-const partBytesByDefault = 64 * 1024;
+const defaultPartBytes = 64 * 1024;
 /** Headroom in the reused buffer, because parts vary in size. */
 const spareBytes = 4 * 1024;
 /** The number of elements that are measured between yields, which takes about a millisecond. */
-const turnElements = 10_000;
+const elementsPerStep = 10_000;
 
 /** Whether the message is small enough to encode in one go. */
 export function isShort(table: MessageTable, message: object): boolean {
   const layout = layoutOf(table);
   return (
-    countElements(layout, message as Fields) <= fewElements ||
-    roomBehind(layout, message as Fields, shortBytesMax) >= 0
+    countElements(layout, message as Fields) <= shortElementsMax ||
+    remainingBudget(layout, message as Fields, shortBytesMax) >= 0
   );
 }
 
@@ -46,22 +46,26 @@ export function isShort(table: MessageTable, message: object): boolean {
 export function* inParts(
   table: MessageTable,
   message: object,
-  partBytes = partBytesByDefault,
+  partBytes = defaultPartBytes,
 ): Generator<undefined, LongMessage, undefined> {
   const parts: Part[] = [];
-  const length = yield* new Measure(partBytes).fields(layoutOf(table), message as Fields, parts);
+  const length = yield* new PartPlanner(partBytes).fields(
+    layoutOf(table),
+    message as Fields,
+    parts,
+  );
   // Reuse one buffer, because allocating one per part would make the garbage collector scan the
   // whole store.
-  let memory = Buffer.alloc(0);
-  let at = 0;
+  let buffer = Buffer.alloc(0);
+  let nextPart = 0;
   const next = (): Uint8Array => {
-    const begin = at;
+    const start = nextPart;
     let size = 0;
-    while (at < parts.length && size < partBytes) size += (parts[at++] as Part).size;
-    if (memory.length < size) memory = Buffer.allocUnsafeSlow(size + spareBytes);
-    const bytes = memory.subarray(0, size);
+    while (nextPart < parts.length && size < partBytes) size += (parts[nextPart++] as Part).size;
+    if (buffer.length < size) buffer = Buffer.allocUnsafeSlow(size + spareBytes);
+    const bytes = buffer.subarray(0, size);
     writer.fill(bytes, () => {
-      for (let index = at - 1; index >= begin; index--) (parts[index] as Part).write();
+      for (let index = nextPart - 1; index >= start; index--) (parts[index] as Part).write();
     });
     return bytes;
   };
@@ -76,7 +80,7 @@ function countElements(layout: Layout, message: Fields): number {
     if (value === undefined) continue;
     const elements = field.repeated ? (value as readonly unknown[]) : [value];
     if (field.repeated) count += elements.length;
-    if (count > fewElements) return count;
+    if (count > shortElementsMax) return count;
     if (inner === undefined || !hasLists(inner)) continue;
     for (const element of elements) count += countElements(inner, element as Fields);
   }
@@ -84,28 +88,30 @@ function countElements(layout: Layout, message: Fields): number {
 }
 
 /** Subtracts the message's approximate size from `budget`, and returns early once the result is negative. */
-function roomBehind(layout: Layout, message: Fields, room: number): number {
-  const open = openSlotsOf(layout);
+function remainingBudget(layout: Layout, message: Fields, budget: number): number {
+  const listSlots = openSlotsOf(layout);
   for (const [index, slot] of layout.slots.entries()) {
     const { inner } = slot;
-    if (inner === undefined || !open.includes(slot)) {
-      room -= sizeOfFields(layout, message, index, index + 1);
+    if (inner === undefined || !listSlots.includes(slot)) {
+      budget -= sizeOfFields(layout, message, index, index + 1);
       continue;
     }
     const value = slot.field.repeated ? message[slot.name] : sentValue(slot, message);
     if (value === undefined) continue;
-    const within = hasLists(inner);
+    const hasNestedLists = hasLists(inner);
     for (const element of slot.field.repeated ? (value as readonly Fields[]) : [value as Fields]) {
-      room = within ? roomBehind(inner, element, room) : room - sizeOfFields(inner, element);
-      if (room < 0) return room;
+      budget = hasNestedLists
+        ? remainingBudget(inner, element, budget)
+        : budget - sizeOfFields(inner, element);
+      if (budget < 0) return budget;
     }
   }
-  return room;
+  return budget;
 }
 
-class Measure {
+class PartPlanner {
   readonly #partBytes: number;
-  #elements = 0;
+  #elementCount = 0;
 
   constructor(partBytes: number) {
     this.#partBytes = partBytes;
@@ -114,12 +120,12 @@ class Measure {
   /** Returns the size of the message's fields, and appends their parts to `parts`. */
   *fields(layout: Layout, message: Fields, parts: Part[]): Generator<undefined, number, undefined> {
     let total = 0;
-    let begin = 0;
+    let start = 0;
     const addFieldsUntil = (end: number): void => {
-      const [first, size] = [begin, sizeOfFields(layout, message, begin, end)];
+      const [first, size] = [start, sizeOfFields(layout, message, start, end)];
       if (size > 0) parts.push({ size, write: () => writeFields(layout, message, first, end) });
       total += size;
-      begin = end + 1;
+      start = end + 1;
     };
     for (const slot of openSlotsOf(layout)) {
       // Repeated numbers are packed under one length prefix, so they cannot be split.
@@ -128,13 +134,13 @@ class Measure {
       const value = slot.field.repeated ? message[slot.name] : sentValue(slot, message);
       if (value === undefined) continue;
       const elements = slot.field.repeated ? (value as readonly unknown[]) : [value];
-      total += yield* this.#list(slot, elements, parts);
+      total += yield* this.#measureList(slot, elements, parts);
     }
     addFieldsUntil(layout.slots.length);
     return total;
   }
 
-  *#list(
+  *#measureList(
     slot: Slot,
     elements: readonly unknown[],
     parts: Part[],
@@ -142,29 +148,29 @@ class Measure {
     const { inner } = slot;
     const tagSize = lengthOfInt(slot.tag);
     let total = 0;
-    let begin = 0;
+    let start = 0;
     let size = 0;
     const addElementsUntil = (end: number): void => {
-      const first = begin;
+      const first = start;
       if (size > 0) parts.push({ size, write: () => writeElements(slot, elements, first, end) });
       total += size;
-      begin = end;
+      start = end;
       size = 0;
     };
     for (let index = 0; index < elements.length; index++) {
-      if (++this.#elements % turnElements === 0) yield;
+      if (++this.#elementCount % elementsPerStep === 0) yield;
       const element = elements[index];
       if (inner === undefined || !hasLists(inner)) {
         size += tagSize + sizeOfValue(slot, element);
       } else {
-        const within: Part[] = [];
-        const innerSize = yield* this.fields(inner, element as Fields, within);
+        const nestedParts: Part[] = [];
+        const innerSize = yield* this.fields(inner, element as Fields, nestedParts);
         if (innerSize >= this.#partBytes) {
           addElementsUntil(index);
-          parts.push(headOf(slot, innerSize));
-          for (const part of within) parts.push(part);
+          parts.push(nestedHeaderPart(slot, innerSize));
+          for (const part of nestedParts) parts.push(part);
           total += tagSize + withLength(innerSize);
-          begin = index + 1;
+          start = index + 1;
           continue;
         }
         size += tagSize + withLength(innerSize);
@@ -177,7 +183,7 @@ class Measure {
 }
 
 /** The tag and length that precede a nested message. */
-function headOf(slot: Slot, innerSize: number): Part {
+function nestedHeaderPart(slot: Slot, innerSize: number): Part {
   const write = (): void => {
     writer.int(innerSize);
     writer.int(slot.tag);

@@ -15,11 +15,11 @@ export class WireError extends Error {
 }
 
 /** `latin1Slice` is `toString` without the lookup of the encoding name. */
-type QuickBuffer = Buffer & { latin1Slice: (start: number, end: number) => string };
+type FastBuffer = Buffer & { latin1Slice: (start: number, end: number) => string };
 
-const longs = new BigInt64Array(1);
-const unsignedLongs = new BigUint64Array(longs.buffer);
-const words = new Int32Array(longs.buffer);
+const int64Scratch = new BigInt64Array(1);
+const uint64Scratch = new BigUint64Array(int64Scratch.buffer);
+const int32Halves = new Int32Array(int64Scratch.buffer);
 
 export class WireReader {
   readonly bytes: Buffer;
@@ -82,23 +82,23 @@ export class WireReader {
 
   id(): bigint {
     this.#varint();
-    words[0] = this.#low;
-    words[1] = this.#high;
-    return longs[0] as bigint;
+    int32Halves[0] = this.#low;
+    int32Halves[1] = this.#high;
+    return int64Scratch[0] as bigint;
   }
 
   uid(): bigint {
     this.#varint();
-    words[0] = this.#low;
-    words[1] = this.#high;
-    return unsignedLongs[0] as bigint;
+    int32Halves[0] = this.#low;
+    int32Halves[1] = this.#high;
+    return uint64Scratch[0] as bigint;
   }
 
   latin1(): string {
     const length = this.length();
     if (length === 0) return '';
     this.at += length;
-    return (this.bytes as QuickBuffer).latin1Slice(this.at - length, this.at);
+    return (this.bytes as FastBuffer).latin1Slice(this.at - length, this.at);
   }
 
   utf8(): string {
@@ -117,20 +117,20 @@ export class WireReader {
 
   /** Skips the value of an unknown field, including the whole content of a group. */
   skip(wireType: number): void {
-    let groups = 0;
+    let groupDepth = 0;
     for (let type = wireType; ; type = this.tag() & 7) {
       if (type === 0) this.#varint();
-      else if (type === 1) this.#pass(8);
-      else if (type === 2) this.#pass(this.length());
-      else if (type === 3) groups++;
-      else if (type === 4) groups--;
-      else if (type === 5) this.#pass(4);
+      else if (type === 1) this.#advance(8);
+      else if (type === 2) this.#advance(this.length());
+      else if (type === 3) groupDepth++;
+      else if (type === 4) groupDepth--;
+      else if (type === 5) this.#advance(4);
       else throw new WireError(`proto: illegal wireType ${type}`);
-      if (groups === 0) return;
+      if (groupDepth === 0) return;
     }
   }
 
-  #pass(length: number): void {
+  #advance(length: number): void {
     this.at += length;
     if (this.at > this.end) throw new WireError('unexpected EOF');
   }
@@ -161,16 +161,16 @@ export class WireReader {
  */
 export function partsOf(message: Uint8Array): ReadonlyMap<number, Buffer> {
   const reader = new WireReader(message);
-  const parts = new Map<number, Buffer>();
+  const fields = new Map<number, Buffer>();
   while (reader.at < reader.end) {
     const tag = reader.tag();
     if ((tag & 7) === 2) {
       const length = reader.length();
-      parts.set(Math.floor(tag / 8), reader.bytes.subarray(reader.at, reader.at + length));
+      fields.set(Math.floor(tag / 8), reader.bytes.subarray(reader.at, reader.at + length));
       reader.at += length;
     } else {
       reader.skip(tag & 7);
     }
   }
-  return parts;
+  return fields;
 }

@@ -3,19 +3,20 @@ import type { Fields, Layout, Slot } from './codec.js';
 import { sentValue } from './codec.js';
 import { lengthOfId, lengthOfInt } from './writer.js';
 
-const openSlots = new WeakMap<Layout, readonly Slot[]>();
+const listSlotsCache = new WeakMap<Layout, readonly Slot[]>();
 
 /** Returns the slots that are repeated or contain a repeated field at any depth. */
 export function openSlotsOf(layout: Layout): readonly Slot[] {
-  const known = openSlots.get(layout);
-  if (known !== undefined) return known;
-  const open: Slot[] = [];
+  const cached = listSlotsCache.get(layout);
+  if (cached !== undefined) return cached;
+  const listSlots: Slot[] = [];
   // Cache the list before filling it, because a message may contain itself.
-  openSlots.set(layout, open);
+  listSlotsCache.set(layout, listSlots);
   for (const slot of layout.slots) {
-    if (slot.field.repeated || (slot.inner !== undefined && hasLists(slot.inner))) open.push(slot);
+    if (slot.field.repeated || (slot.inner !== undefined && hasLists(slot.inner)))
+      listSlots.push(slot);
   }
-  return open;
+  return listSlots;
 }
 
 export function hasLists(layout: Layout): boolean {
@@ -26,11 +27,11 @@ export function hasLists(layout: Layout): boolean {
 export function sizeOfFields(
   { slots }: Layout,
   message: Fields,
-  begin = 0,
+  start = 0,
   end = slots.length,
 ): number {
   let size = 0;
-  for (let index = begin; index < end; index++) {
+  for (let index = start; index < end; index++) {
     const slot = slots[index] as Slot;
     if (slot.field.repeated) {
       size += sizeOfList(slot, (message[slot.name] ?? []) as readonly unknown[]);

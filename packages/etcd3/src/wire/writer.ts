@@ -1,60 +1,60 @@
 // Writes protobuf backward, so that the length of a value is known by the time its prefix is written.
 
 /** These methods are `write` without the lookup of the encoding name, which takes longer than the copy. */
-type QuickBuffer = Buffer & {
+type FastBuffer = Buffer & {
   latin1Write: (text: string, offset: number, length: number) => number;
   utf8Write: (text: string, offset: number, length: number) => number;
 };
 
-const lengthAtFirst = 16 * 1024;
+const initialLength = 16 * 1024;
 /** A larger buffer is not kept for the next message. */
-const keptLengthMax = 1024 * 1024;
+const retainedLengthMax = 1024 * 1024;
 
-const longs = new BigInt64Array(1);
-const words = new Int32Array(longs.buffer);
+const int64Scratch = new BigInt64Array(1);
+const int32Halves = new Int32Array(int64Scratch.buffer);
 
 export class WireWriter {
-  #bytes = emptyBuffer(lengthAtFirst);
+  #bytes = allocateBuffer(initialLength);
   /** The start of the written data, which extends to the end of the buffer. */
-  #at = lengthAtFirst;
+  #offset = initialLength;
 
   /** Bytes written so far. */
   get length(): number {
-    return this.#bytes.length - this.#at;
+    return this.#bytes.length - this.#offset;
   }
 
   clear(): void {
-    if (this.#bytes.length > keptLengthMax) this.#bytes = emptyBuffer(lengthAtFirst);
-    this.#at = this.#bytes.length;
+    if (this.#bytes.length > retainedLengthMax) this.#bytes = allocateBuffer(initialLength);
+    this.#offset = this.#bytes.length;
   }
 
   /** Returns a copy of the written bytes. */
   copy(): Buffer {
     const length = this.length;
     const copy = Buffer.allocUnsafe(length);
-    this.#bytes.copy(copy, 0, this.#at);
+    this.#bytes.copy(copy, 0, this.#offset);
     return copy;
   }
 
   /** Runs `write` with `target` as the buffer. Throws unless the output fills it exactly. */
   fill(target: Buffer, write: () => void): void {
-    const kept = this.#bytes;
-    this.#bytes = target as QuickBuffer;
-    this.#at = target.length;
+    const original = this.#bytes;
+    this.#bytes = target as FastBuffer;
+    this.#offset = target.length;
     try {
       write();
-      if (this.#bytes === target && this.#at === 0) return;
+      if (this.#bytes === target && this.#offset === 0) return;
       throw new Error(`A message has changed: ${this.length} bytes instead of ${target.length}.`);
     } finally {
-      this.#bytes = kept;
-      this.#at = kept.length;
+      this.#bytes = original;
+      this.#offset = original.length;
     }
   }
 
   int(value: number): void {
     if (value >= 0 && value < 128) {
-      if (this.#at === 0) this.#grow(1);
-      this.#bytes[--this.#at] = value;
+      if (this.#offset === 0) this.#grow(1);
+      this.#bytes[--this.#offset] = value;
     } else if (value < 2 ** 63) {
       this.#varint(value >>> 0, Math.floor(value / 0x1_0000_0000) >>> 0);
     } else {
@@ -65,51 +65,51 @@ export class WireWriter {
   }
 
   id(value: bigint): void {
-    longs[0] = value;
-    this.#varint((words[0] as number) >>> 0, (words[1] as number) >>> 0);
+    int64Scratch[0] = value;
+    this.#varint((int32Halves[0] as number) >>> 0, (int32Halves[1] as number) >>> 0);
   }
 
   latin1(value: string): void {
     const length = value.length;
-    if (this.#at < length) this.#grow(length);
-    this.#at -= length;
-    this.#bytes.latin1Write(value, this.#at, length);
+    if (this.#offset < length) this.#grow(length);
+    this.#offset -= length;
+    this.#bytes.latin1Write(value, this.#offset, length);
     this.int(length);
   }
 
   utf8(value: string): void {
     const length = Buffer.byteLength(value);
-    if (this.#at < length) this.#grow(length);
-    this.#at -= length;
-    this.#bytes.utf8Write(value, this.#at, length);
+    if (this.#offset < length) this.#grow(length);
+    this.#offset -= length;
+    this.#bytes.utf8Write(value, this.#offset, length);
     this.int(length);
   }
 
   /** `low` and `high` are unsigned. */
   #varint(low: number, high: number): void {
-    const length = high === 0 ? lengthOf(low) : lengthOfHigh(high);
-    if (this.#at < length) this.#grow(length);
-    this.#at -= length;
-    let at = this.#at;
-    for (let left = length; left > 1; left--) {
-      this.#bytes[at++] = (low & 127) | 128;
+    const length = high === 0 ? lengthOfLow(low) : lengthOfHigh(high);
+    if (this.#offset < length) this.#grow(length);
+    this.#offset -= length;
+    let offset = this.#offset;
+    for (let remaining = length; remaining > 1; remaining--) {
+      this.#bytes[offset++] = (low & 127) | 128;
       low = ((low >>> 7) | (high << 25)) >>> 0;
       high >>>= 7;
     }
-    this.#bytes[at] = low;
+    this.#bytes[offset] = low;
   }
 
-  #grow(room: number): void {
+  #grow(extraBytes: number): void {
     const written = this.length;
-    const bytes = emptyBuffer(Math.max(this.#bytes.length * 2, written + room));
-    this.#bytes.copy(bytes, bytes.length - written, this.#at);
-    this.#at = bytes.length - written;
+    const bytes = allocateBuffer(Math.max(this.#bytes.length * 2, written + extraBytes));
+    this.#bytes.copy(bytes, bytes.length - written, this.#offset);
+    this.#offset = bytes.length - written;
     this.#bytes = bytes;
   }
 }
 
-function emptyBuffer(length: number): QuickBuffer {
-  return Buffer.allocUnsafeSlow(length) as QuickBuffer;
+function allocateBuffer(length: number): FastBuffer {
+  return Buffer.allocUnsafeSlow(length) as FastBuffer;
 }
 
 /** The number of bytes that `int` writes. */
@@ -117,17 +117,17 @@ export function lengthOfInt(value: number): number {
   if (value >= 0 && value < 128) return 1;
   if (!(value < 2 ** 63)) return 9;
   const high = Math.floor(value / 0x1_0000_0000) >>> 0;
-  return high === 0 ? lengthOf(value >>> 0) : lengthOfHigh(high);
+  return high === 0 ? lengthOfLow(value >>> 0) : lengthOfHigh(high);
 }
 
 /** The number of bytes that `id` writes. */
 export function lengthOfId(value: bigint): number {
-  longs[0] = value;
-  const high = (words[1] as number) >>> 0;
-  return high === 0 ? lengthOf((words[0] as number) >>> 0) : lengthOfHigh(high);
+  int64Scratch[0] = value;
+  const high = (int32Halves[1] as number) >>> 0;
+  return high === 0 ? lengthOfLow((int32Halves[0] as number) >>> 0) : lengthOfHigh(high);
 }
 
-function lengthOf(low: number): number {
+function lengthOfLow(low: number): number {
   return low < 0x80 ? 1 : low < 0x4000 ? 2 : low < 0x20_0000 ? 3 : low < 0x1000_0000 ? 4 : 5;
 }
 

@@ -7,25 +7,28 @@ type Message = Record<string, unknown>;
 /** `depth` limits the nesting of messages. */
 export function messageOf(table: MessageTable, depth = 4): fc.Arbitrary<Message> {
   const entries = Object.entries(table.fields);
-  const chosen = entries.filter(([, field]) => field.oneof === true).map(([name]) => name);
-  const values = Object.fromEntries(entries.map(([name, field]) => [name, valueOf(field, depth)]));
-  const choice = chosen.length === 0 ? fc.constant('') : fc.constantFrom('', ...chosen);
-  return fc.tuple(fc.record(values), choice).map(([drawn, kept]) => {
-    const message = { ...drawn };
-    for (const name of chosen) if (name !== kept) message[name] = table.fields[name]!.zero;
-    const target = table.fields[kept]?.target;
+  const oneofNames = entries.filter(([, field]) => field.oneof === true).map(([name]) => name);
+  const values = Object.fromEntries(
+    entries.map(([name, field]) => [name, arbitraryField(field, depth)]),
+  );
+  const oneofChoice =
+    oneofNames.length === 0 ? fc.constant('') : fc.constantFrom('', ...oneofNames);
+  return fc.tuple(fc.record(values), oneofChoice).map(([generated, selected]) => {
+    const message = { ...generated };
+    for (const name of oneofNames) if (name !== selected) message[name] = table.fields[name]!.zero;
+    const target = table.fields[selected]?.target;
     return target === undefined ? message : { ...message, target };
   });
 }
 
-function valueOf(field: Field, depth: number): fc.Arbitrary<unknown> {
-  if (!field.repeated) return oneValue(field, depth);
+function arbitraryField(field: Field, depth: number): fc.Arbitrary<unknown> {
+  if (!field.repeated) return arbitraryValue(field, depth);
   if (field.kind === 'message' && depth === 0) return fc.constant([]);
-  const filled = oneValue(field, depth).filter((value) => value !== undefined);
-  return fc.array(filled, { maxLength: 4 });
+  const element = arbitraryValue(field, depth).filter((value) => value !== undefined);
+  return fc.array(element, { maxLength: 4 });
 }
 
-function oneValue(field: Field, depth: number): fc.Arbitrary<unknown> {
+function arbitraryValue(field: Field, depth: number): fc.Arbitrary<unknown> {
   switch (field.kind) {
     case 'int':
       return fc.oneof(fc.nat(300), fc.maxSafeInteger());

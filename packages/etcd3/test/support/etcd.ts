@@ -14,7 +14,7 @@ import { freePorts } from '@corral/kit/testing';
 const env = {
   PATH: (process.env['PATH'] ?? '')
     .split(':')
-    .filter((folder) => !folder.includes('node_modules'))
+    .filter((dir) => !dir.includes('node_modules'))
     .join(':'),
   ETCDCTL_API: '3',
 };
@@ -25,13 +25,13 @@ export const noEtcd = ['etcd --version', 'etcdctl version']
   .map((command) => `no program "${command.split(' ')[0] ?? ''}" is installed`)[0];
 
 /** Runs the real etcdctl and returns its output. Throws if it fails. */
-export function etcdctl(...words: readonly string[]): string {
-  const { status, stdout, stderr } = spawnSync('etcdctl', words, { env, encoding: 'utf8' });
-  if (status !== 0) throw new Error(`etcdctl ${words.join(' ')}: ${stderr}`);
+export function etcdctl(...args: readonly string[]): string {
+  const { status, stdout, stderr } = spawnSync('etcdctl', args, { env, encoding: 'utf8' });
+  if (status !== 0) throw new Error(`etcdctl ${args.join(' ')}: ${stderr}`);
   return stdout;
 }
 
-export type GrpcAnswer = {
+export type GrpcResult = {
   readonly status: number;
   readonly message: string;
   readonly messages: readonly Buffer[];
@@ -41,24 +41,24 @@ export class RealEtcd implements AsyncDisposable {
   readonly url: string;
   readonly #process: ChildProcess;
   readonly #session: ClientHttp2Session;
-  readonly #folder: string;
+  readonly #dir: string;
 
-  private constructor(url: string, process: ChildProcess, folder: string) {
+  private constructor(url: string, process: ChildProcess, dir: string) {
     this.url = url;
     this.#process = process;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#session = connect(url);
   }
 
   /** `dataDir` is an existing data directory to use instead of a new one. */
   static async start(dataDir?: string): Promise<RealEtcd> {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd3-'));
-    const [client = 0, peer = 0] = await freePorts(2);
-    const url = `http://127.0.0.1:${client}`;
-    const peerUrl = `http://127.0.0.1:${peer}`;
+    const dir = mkdtempSync(join(tmpdir(), 'etcd3-'));
+    const [clientPort = 0, peerPort = 0] = await freePorts(2);
+    const url = `http://127.0.0.1:${clientPort}`;
+    const peerUrl = `http://127.0.0.1:${peerPort}`;
     const flags = {
       name: 'n1',
-      'data-dir': dataDir ?? join(folder, 'data'),
+      'data-dir': dataDir ?? join(dir, 'data'),
       'listen-client-urls': url,
       'advertise-client-urls': url,
       'listen-peer-urls': peerUrl,
@@ -66,14 +66,14 @@ export class RealEtcd implements AsyncDisposable {
       'initial-cluster': `n1=${peerUrl}`,
       'log-level': 'error',
     };
-    const list = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-    const child = spawn('etcd', [...list, '--unsafe-no-fsync'], { stdio: 'ignore', env });
+    const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
+    const child = spawn('etcd', [...args, '--unsafe-no-fsync'], { stdio: 'ignore', env });
     const isHealthy = async (): Promise<true | undefined> => {
       const response = await fetch(`${url}/health`).catch(() => undefined);
       return response?.ok === true ? true : undefined;
     };
     await poll(isHealthy, { clock: systemClock, timeoutMs: 30_000, what: 'a healthy etcd' });
-    return new RealEtcd(url, child, folder);
+    return new RealEtcd(url, child, dir);
   }
 
   /** Posts to a gateway path and returns the response. */
@@ -83,7 +83,7 @@ export class RealEtcd implements AsyncDisposable {
   }
 
   /** Sends one request message, and returns the status and all response messages. */
-  async grpc(path: string, request: Uint8Array): Promise<GrpcAnswer> {
+  async grpc(path: string, request: Uint8Array): Promise<GrpcResult> {
     const stream = this.#session.request({
       ':method': 'POST',
       ':path': path,
@@ -92,20 +92,20 @@ export class RealEtcd implements AsyncDisposable {
     });
     let headers: IncomingHttpHeaders = {};
     const chunks: Buffer[] = [];
-    stream.on('response', (head) => (headers = { ...headers, ...head }));
+    stream.on('response', (responseHeaders) => (headers = { ...headers, ...responseHeaders }));
     stream.on(
       'trailers',
       (trailers: IncomingHttpHeaders) => (headers = { ...headers, ...trailers }),
     );
     stream.on('data', (chunk: Buffer) => chunks.push(chunk));
-    const head = Buffer.alloc(5);
-    head.writeUInt32BE(request.length, 1);
-    stream.end(Buffer.concat([head, request]));
+    const prefix = Buffer.alloc(5);
+    prefix.writeUInt32BE(request.length, 1);
+    stream.end(Buffer.concat([prefix, request]));
     await once(stream, 'close');
     return {
       status: Number(headers['grpc-status']),
       message: decodeURIComponent([headers['grpc-message']].flat()[0] ?? ''),
-      messages: messagesOf(Buffer.concat(chunks)),
+      messages: splitMessages(Buffer.concat(chunks)),
     };
   }
 
@@ -116,16 +116,16 @@ export class RealEtcd implements AsyncDisposable {
       this.#process.kill();
       await exited;
     }
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#dir, { recursive: true, force: true });
   }
 }
 
-function messagesOf(bytes: Buffer): Buffer[] {
+function splitMessages(bytes: Buffer): Buffer[] {
   const messages: Buffer[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const end = at + 5 + bytes.readUInt32BE(at + 1);
-    messages.push(bytes.subarray(at + 5, end));
-    at = end;
+  for (let offset = 0; offset < bytes.length;) {
+    const end = offset + 5 + bytes.readUInt32BE(offset + 1);
+    messages.push(bytes.subarray(offset + 5, end));
+    offset = end;
   }
   return messages;
 }

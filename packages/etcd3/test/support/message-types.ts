@@ -4,8 +4,8 @@ import { MessageType, rpcs } from '../../src/index.js';
 
 type AnyType = MessageType<Record<string, unknown>>;
 
-const ofCalls = Object.values(rpcs).flatMap(({ request, response }) => [request, response]);
+const rpcMessageTypes = Object.values(rpcs).flatMap(({ request, response }) => [request, response]);
 
-export const messageTypes = [...new Set([...Object.values<unknown>(etcd3), ...ofCalls])].filter(
-  (value): value is AnyType => value instanceof MessageType,
-);
+export const messageTypes = [
+  ...new Set([...Object.values<unknown>(etcd3), ...rpcMessageTypes]),
+].filter((value): value is AnyType => value instanceof MessageType);

@@ -16,8 +16,8 @@ export class HpackError extends Error {
   }
 }
 
-const unsoundName = /[^!-@[-~]|^$/;
-const unsoundValue = /[\0\r\n]/;
+const invalidNamePattern = /[^!-@[-~]|^$/;
+const invalidValuePattern = /[\0\r\n]/;
 /** The size that HPACK adds to each field's name and value. */
 const fieldOverhead = 32;
 
@@ -32,93 +32,96 @@ export class HpackDecoder {
   /** The dynamic table, oldest first. Entries before `#first` have been evicted. */
   #entries: (HeaderField | undefined)[] = [];
   #first = 0;
-  #bytes = 0;
-  #bytesMax: number;
+  #tableBytes = 0;
+  #tableCapacity: number;
   /** The offset of the next byte to read. */
-  #at = 0;
+  #offset = 0;
   #end = 0;
   #block: Buffer = Buffer.alloc(0);
 
   constructor(options: { readonly tableBytesMax: number; readonly listBytesMax: number }) {
     this.#tableBytesMax = options.tableBytesMax;
-    this.#bytesMax = options.tableBytesMax;
+    this.#tableCapacity = options.tableBytesMax;
     this.#listBytesMax = options.listBytesMax;
   }
 
   /** Decodes a complete block, which is `bytes` from `start` to `end`. */
-  decode(bytes: Buffer, begin: number, end: number): readonly HeaderField[] {
+  decode(bytes: Buffer, start: number, end: number): readonly HeaderField[] {
     this.#block = bytes;
-    this.#at = begin;
+    this.#offset = start;
     this.#end = end;
     const fields: HeaderField[] = [];
     let listBytes = 0;
-    while (this.#at < end) {
-      const first = bytes[this.#at] ?? 0;
+    while (this.#offset < end) {
+      const first = bytes[this.#offset] ?? 0;
       if ((first & 0xe0) === 0x20) {
         if (fields.length > 0) throw new HpackError('a table size in the middle of a block');
-        this.#resize(this.#integer(0x1f));
+        this.#resize(this.#readInteger(0x1f));
         continue;
       }
-      const field = this.#field(first);
-      listBytes += sizeOf(field);
+      const field = this.#readField(first);
+      listBytes += fieldSize(field);
       if (listBytes > this.#listBytesMax) throw new HpackError('a header list too large', true);
       fields.push(field);
     }
     return fields;
   }
 
-  #field(first: number): HeaderField {
-    if (first >= 0x80) return this.#known(this.#integer(0x7f));
-    const isAdded = first >= 0x40;
-    const index = this.#integer(isAdded ? 0x3f : 0x0f);
-    const named = index === 0 ? undefined : this.#known(index);
-    const name = named?.name ?? this.#text();
-    const value = this.#text();
-    const isSound = (named?.isSound ?? !unsoundName.test(name)) && !unsoundValue.test(value);
-    const field = { name, value, isSound };
-    if (isAdded) this.#add(field);
+  #readField(first: number): HeaderField {
+    if (first >= 0x80) return this.#lookUp(this.#readInteger(0x7f));
+    const isIndexed = first >= 0x40;
+    const index = this.#readInteger(isIndexed ? 0x3f : 0x0f);
+    const nameEntry = index === 0 ? undefined : this.#lookUp(index);
+    const name = nameEntry?.name ?? this.#readString();
+    const value = this.#readString();
+    const isValid =
+      (nameEntry?.isSound ?? !invalidNamePattern.test(name)) && !invalidValuePattern.test(value);
+    const field = { name, value, isSound: isValid };
+    if (isIndexed) this.#add(field);
     return field;
   }
 
-  #known(index: number): HeaderField {
-    const behind = index - staticTable.length;
+  #lookUp(index: number): HeaderField {
+    const dynamicIndex = index - staticTable.length;
     const field =
-      behind < 0 ? staticTable[index] : this.#entries[this.#entries.length - 1 - behind];
+      dynamicIndex < 0
+        ? staticTable[index]
+        : this.#entries[this.#entries.length - 1 - dynamicIndex];
     // An index beyond the oldest entry finds a cleared slot or none at all.
     if (field === undefined) throw new HpackError(`no header field has index ${index}`);
     return field;
   }
 
   /** Reads an integer that starts in the low bits of the next byte, selected by `mask`. */
-  #integer(mask: number): number {
-    const first = (this.#block[this.#at++] ?? 0) & mask;
+  #readInteger(mask: number): number {
+    const first = (this.#block[this.#offset++] ?? 0) & mask;
     if (first < mask) return first;
     let value = mask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      if (this.#at >= this.#end) throw new HpackError('a header block that ends in a number');
-      const byte = this.#block[this.#at++] ?? 0;
+      if (this.#offset >= this.#end) throw new HpackError('a header block that ends in a number');
+      const byte = this.#block[this.#offset++] ?? 0;
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
     throw new HpackError('a number too large in a header block');
   }
 
-  #text(): string {
-    if (this.#at >= this.#end) throw new HpackError('a header block that ends before a text');
-    const isCoded = (this.#block[this.#at] ?? 0) >= 0x80;
-    const length = this.#integer(0x7f);
-    const begin = this.#at;
-    this.#at = begin + length;
-    if (this.#at > this.#end) throw new HpackError('a header block that ends in a text');
-    if (!isCoded) return this.#block.toString('latin1', begin, this.#at);
-    const text = decodeHuffman(this.#block, begin, this.#at);
+  #readString(): string {
+    if (this.#offset >= this.#end) throw new HpackError('a header block that ends before a text');
+    const isHuffman = (this.#block[this.#offset] ?? 0) >= 0x80;
+    const length = this.#readInteger(0x7f);
+    const start = this.#offset;
+    this.#offset = start + length;
+    if (this.#offset > this.#end) throw new HpackError('a header block that ends in a text');
+    if (!isHuffman) return this.#block.toString('latin1', start, this.#offset);
+    const text = decodeHuffman(this.#block, start, this.#offset);
     if (text === undefined) throw new HpackError('a header text with a wrong Huffman code');
     return text;
   }
 
   #add(field: HeaderField): void {
     this.changes += 1;
-    this.#bytes += sizeOf(field);
+    this.#tableBytes += fieldSize(field);
     this.#entries.push(field);
     this.#evict();
   }
@@ -126,14 +129,14 @@ export class HpackDecoder {
   #resize(bytesMax: number): void {
     if (bytesMax > this.#tableBytesMax) throw new HpackError('a header table too large');
     this.changes += 1;
-    this.#bytesMax = bytesMax;
+    this.#tableCapacity = bytesMax;
     this.#evict();
   }
 
   #evict(): void {
-    while (this.#bytes > this.#bytesMax) {
+    while (this.#tableBytes > this.#tableCapacity) {
       const oldest = this.#entries[this.#first];
-      if (oldest !== undefined) this.#bytes -= sizeOf(oldest);
+      if (oldest !== undefined) this.#tableBytes -= fieldSize(oldest);
       this.#entries[this.#first++] = undefined;
     }
     // Compact only when more than half of the slots are cleared, which keeps the amortized cost
@@ -145,6 +148,6 @@ export class HpackDecoder {
   }
 }
 
-function sizeOf(field: HeaderField): number {
+function fieldSize(field: HeaderField): number {
   return field.name.length + field.value.length + fieldOverhead;
 }

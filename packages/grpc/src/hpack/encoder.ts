@@ -6,20 +6,22 @@ import { staticTable } from './static-table.js';
 export function encodeFields(fields: Iterable<readonly [name: string, value: string]>): Buffer {
   const bytes: number[] = [];
   for (const [name, value] of fields) {
-    const whole = staticTable.findIndex((field) => field?.name === name && field.value === value);
-    if (whole > 0) {
-      pushInteger(bytes, 0x80, 0x7f, whole);
+    const fieldIndex = staticTable.findIndex(
+      (field) => field?.name === name && field.value === value,
+    );
+    if (fieldIndex > 0) {
+      pushInteger(bytes, 0x80, 0x7f, fieldIndex);
       continue;
     }
-    const named = staticTable.findIndex((field) => field?.name === name);
-    pushInteger(bytes, 0, 0x0f, Math.max(named, 0));
-    if (named < 0) pushText(bytes, name);
-    pushText(bytes, value);
+    const nameIndex = staticTable.findIndex((field) => field?.name === name);
+    pushInteger(bytes, 0, 0x0f, Math.max(nameIndex, 0));
+    if (nameIndex < 0) pushString(bytes, name);
+    pushString(bytes, value);
   }
   return Buffer.from(bytes);
 }
 
-function pushText(bytes: number[], text: string): void {
+function pushString(bytes: number[], text: string): void {
   pushInteger(bytes, 0, 0x7f, text.length);
   for (const byte of Buffer.from(text, 'latin1')) bytes.push(byte);
 }

@@ -30,82 +30,83 @@ const codeLengths = [
  * eight bits is `byte << 4 | bits used` if a code ends within them, `-table` if the code continues
  * in another table, and 0 if no code matches.
  */
-const steps = buildSteps();
+const lookupTables = buildLookupTables();
 /** A reusable output buffer that grows on demand. The limit on header lists bounds its size. */
-let room = Buffer.allocUnsafe(4_096);
+let output = Buffer.allocUnsafe(4_096);
 
 /**
  * Decodes `bytes` from `start` to `end` into a string with one character per byte. Returns
  * undefined for an invalid code.
  */
-export function decodeHuffman(bytes: Uint8Array, begin: number, end: number): string | undefined {
+export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | undefined {
   // The shortest code has five bits.
-  const most = Math.ceil(((end - begin) * 8) / 5);
-  if (room.length < most) room = Buffer.allocUnsafe(most * 2);
+  const outputMax = Math.ceil(((end - start) * 8) / 5);
+  if (output.length < outputMax) output = Buffer.allocUnsafe(outputMax * 2);
   let length = 0;
   let table = 0;
   let bits = 0;
-  let count = 0;
-  for (let at = begin; at < end; at++) {
-    bits = ((bits << 8) | (bytes[at] ?? 0)) & 0xffff;
-    count += 8;
-    while (count >= 8) {
-      const step = steps[table + ((bits >> (count - 8)) & 0xff)] ?? 0;
-      if (step > 0) {
-        room[length++] = step >> 4;
-        count -= step & 15;
+  let bitCount = 0;
+  for (let offset = start; offset < end; offset++) {
+    bits = ((bits << 8) | (bytes[offset] ?? 0)) & 0xffff;
+    bitCount += 8;
+    while (bitCount >= 8) {
+      const entry = lookupTables[table + ((bits >> (bitCount - 8)) & 0xff)] ?? 0;
+      if (entry > 0) {
+        output[length++] = entry >> 4;
+        bitCount -= entry & 15;
         table = 0;
       } else {
-        if (step === 0) return undefined;
-        count -= 8;
-        table = -step;
+        if (entry === 0) return undefined;
+        bitCount -= 8;
+        table = -entry;
       }
     }
   }
   // Fewer than eight bits remain: possibly some short codes, then padding of ones.
-  while (count > 0) {
-    const step = steps[table + (((bits << (8 - count)) | (0xff >> count)) & 0xff)] ?? 0;
-    if (step <= 0 || (step & 15) > count) break;
-    room[length++] = step >> 4;
-    count -= step & 15;
+  while (bitCount > 0) {
+    const entry =
+      lookupTables[table + (((bits << (8 - bitCount)) | (0xff >> bitCount)) & 0xff)] ?? 0;
+    if (entry <= 0 || (entry & 15) > bitCount) break;
+    output[length++] = entry >> 4;
+    bitCount -= entry & 15;
     table = 0;
   }
-  const ones = (1 << count) - 1;
+  const ones = (1 << bitCount) - 1;
   if (table !== 0 || (bits & ones) !== ones) return undefined;
-  return room.toString('latin1', 0, length);
+  return output.toString('latin1', 0, length);
 }
 
-function buildSteps(): Int16Array {
+function buildLookupTables(): Int16Array {
   const tables: Int16Array[] = [new Int16Array(256)];
   const symbols = [...codeLengths.keys()].sort(
     (a, b) => (codeLengths[a] ?? 0) - (codeLengths[b] ?? 0) || a - b,
   );
   let code = 0;
-  let previous = 0;
+  let previousLength = 0;
   for (const symbol of symbols) {
     const length = codeLengths[symbol] ?? 0;
-    code <<= length - previous;
-    previous = length;
-    placeCode(tables, symbol, code, length);
+    code <<= length - previousLength;
+    previousLength = length;
+    insertCode(tables, symbol, code, length);
     code += 1;
   }
-  const joined = new Int16Array(tables.length * 256);
-  for (const [index, table] of tables.entries()) joined.set(table, index * 256);
-  return joined;
+  const flattened = new Int16Array(tables.length * 256);
+  for (const [index, table] of tables.entries()) flattened.set(table, index * 256);
+  return flattened;
 }
 
-function placeCode(tables: Int16Array[], symbol: number, code: number, length: number): void {
-  let left = length;
+function insertCode(tables: Int16Array[], symbol: number, code: number, length: number): void {
+  let remainingBits = length;
   let table = tables[0] ?? new Int16Array(256);
-  while (left > 8) {
-    left -= 8;
-    const byte = (code >>> left) & 0xff;
+  while (remainingBits > 8) {
+    remainingBits -= 8;
+    const byte = (code >>> remainingBits) & 0xff;
     if (table[byte] === 0) {
       table[byte] = -tables.length * 256;
       tables.push(new Int16Array(256));
     }
     table = tables[-(table[byte] ?? 0) / 256] ?? table;
   }
-  const first = (code << (8 - left)) & 0xff;
-  table.fill((symbol << 4) | left, first, first + (1 << (8 - left)));
+  const first = (code << (8 - remainingBits)) & 0xff;
+  table.fill((symbol << 4) | remainingBits, first, first + (1 << (8 - remainingBits)));
 }

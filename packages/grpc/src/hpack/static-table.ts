@@ -9,7 +9,7 @@ export type HeaderField = {
 
 /** Alternating names and values, starting at index 1. */
 // prettier-ignore
-const listed = [
+const namesAndValues = [
   ':authority', '', ':method', 'GET', ':method', 'POST', ':path', '/', ':path', '/index.html',
   ':scheme', 'http', ':scheme', 'https', ':status', '200', ':status', '204', ':status', '206',
   ':status', '304', ':status', '400', ':status', '404', ':status', '500', 'accept-charset', '',
@@ -28,7 +28,7 @@ const listed = [
 /** Index 0 is unused. */
 export const staticTable: readonly (HeaderField | undefined)[] = [
   undefined,
-  ...listed.flatMap((name, at) =>
-    at % 2 === 0 ? [{ name, value: listed[at + 1] ?? '', isSound: true }] : [],
+  ...namesAndValues.flatMap((name, i) =>
+    i % 2 === 0 ? [{ name, value: namesAndValues[i + 1] ?? '', isSound: true }] : [],
   ),
 ];

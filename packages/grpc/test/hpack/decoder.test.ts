@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { HpackDecoder, HpackError } from '../../src/hpack/decoder.js';
 import { encodeFields } from '../../src/hpack/encoder.js';
 
-const wide = { tableBytesMax: 4_096, listBytesMax: 1_000_000 };
+const generousLimits = { tableBytesMax: 4_096, listBytesMax: 1_000_000 };
 
-function decodeWith(decoder: HpackDecoder, hex: string): string[] {
+function decodeHex(decoder: HpackDecoder, hex: string): string[] {
   const bytes = Buffer.from(hex.replaceAll(' ', ''), 'hex');
   return decoder.decode(bytes, 0, bytes.length).map(({ name, value }) => `${name}: ${value}`);
 }
@@ -35,41 +35,41 @@ describe('request examples of RFC 7541, C.3 and C.4', () => {
       '8286 84be 5886 a8eb 1064 9cbf',
       '8287 85bf 4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf',
     ],
-  ])('decodes the requests %s', (_how, one, two, three) => {
-    const decoder = new HpackDecoder(wide);
+  ])('decodes the requests %s', (_label, firstHex, secondHex, thirdHex) => {
+    const decoder = new HpackDecoder(generousLimits);
 
-    expect(decodeWith(decoder, one)).toEqual(first);
-    expect(decodeWith(decoder, two)).toEqual(second);
-    expect(decodeWith(decoder, three)).toEqual(third);
+    expect(decodeHex(decoder, firstHex)).toEqual(first);
+    expect(decodeHex(decoder, secondHex)).toEqual(second);
+    expect(decodeHex(decoder, thirdHex)).toEqual(third);
   });
 });
 
 it('evicts the oldest fields from a full table, as in RFC 7541, C.5', () => {
-  const decoder = new HpackDecoder({ ...wide, tableBytesMax: 256 });
-  decodeWith(
+  const decoder = new HpackDecoder({ ...generousLimits, tableBytesMax: 256 });
+  decodeHex(
     decoder,
     `4803 3330 3258 0770 7269 7661 7465 611d 4d6f 6e2c 2032 3120 4f63 7420 3230 3133
      2032 303a 3133 3a32 3120 474d 546e 1768 7474 7073 3a2f 2f77 7777 2e65 7861 6d70
      6c65 2e63 6f6d`.replaceAll('\n', ''),
   );
 
-  expect(decodeWith(decoder, '4803 3330 37c1 c0bf')).toEqual([
+  expect(decodeHex(decoder, '4803 3330 37c1 c0bf')).toEqual([
     ':status: 307',
     'cache-control: private',
     'date: Mon, 21 Oct 2013 20:13:21 GMT',
     'location: https://www.example.com',
   ]);
   // ":status: 302" was evicted to make room for ":status: 307".
-  expect(() => decodeWith(decoder, 'c2')).toThrow('no header field has index 66');
+  expect(() => decodeHex(decoder, 'c2')).toThrow('no header field has index 66');
 });
 
 it('counts a change only for a block that modifies the table', () => {
-  const decoder = new HpackDecoder(wide);
+  const decoder = new HpackDecoder(generousLimits);
   const before = decoder.changes;
 
-  decodeWith(decoder, '8286 0001 6101 62');
+  decodeHex(decoder, '8286 0001 6101 62');
   expect(decoder.changes).toBe(before);
-  decodeWith(decoder, '4001 6101 62');
+  decodeHex(decoder, '4001 6101 62');
   expect(decoder.changes).not.toBe(before);
 });
 
@@ -83,12 +83,12 @@ it.each([
   ['an invalid code', '0081ff', 'wrong Huffman code'],
   ['a table above the limit', '3fe21f', 'a header table too large'],
   ['a table size update after a field', '8220', 'in the middle'],
-])('rejects %s', (_what, hex, message) => {
-  expect(() => decodeWith(new HpackDecoder(wide), hex)).toThrow(message);
+])('rejects %s', (_label, hex, message) => {
+  expect(() => decodeHex(new HpackDecoder(generousLimits), hex)).toThrow(message);
 });
 
 it('rejects repeated references to a large field that exceed the list limit', () => {
-  const decoder = new HpackDecoder({ ...wide, listBytesMax: 20_000 });
+  const decoder = new HpackDecoder({ ...generousLimits, listBytesMax: 20_000 });
   const field = Buffer.concat([Buffer.from('400161', 'hex'), Buffer.from([0x7f, 0xa1, 0x1e])]);
   const block = Buffer.concat([field, Buffer.alloc(4_000, 'v'), Buffer.alloc(10, 0xbe)]);
 
@@ -98,7 +98,7 @@ it('rejects repeated references to a large field that exceed the list limit', ()
 });
 
 it('throws nothing but HpackError for arbitrary bytes', () => {
-  const decoder = new HpackDecoder(wide);
+  const decoder = new HpackDecoder(generousLimits);
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       try {
@@ -115,12 +115,12 @@ it('decodes what the encoder writes', () => {
     unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
     maxLength: 300,
   });
-  const listed = fc.constantFrom('content-type', ':status', 'x-other');
+  const fieldName = fc.constantFrom('content-type', ':status', 'x-other');
   fc.assert(
-    fc.property(fc.array(fc.tuple(listed, fc.oneof(text, fc.constant('200')))), (fields) => {
+    fc.property(fc.array(fc.tuple(fieldName, fc.oneof(text, fc.constant('200')))), (fields) => {
       const block = encodeFields(fields);
-      const read = new HpackDecoder(wide).decode(block, 0, block.length);
-      expect(read.map(({ name, value }) => [name, value])).toEqual(fields);
+      const decoded = new HpackDecoder(generousLimits).decode(block, 0, block.length);
+      expect(decoded.map(({ name, value }) => [name, value])).toEqual(fields);
     }),
   );
 });

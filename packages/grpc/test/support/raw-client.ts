@@ -22,25 +22,25 @@ export class RawClient implements Disposable {
   readonly frames: Frame[] = [];
   readonly socket: Socket;
   readonly #decoder = new HpackDecoder({ tableBytesMax: 4_096, listBytesMax: 100_000 });
-  #rest: Buffer = noBytes;
-  #pings = 0;
-  #onChange: (() => void)[] = [];
+  #buffer: Buffer = noBytes;
+  #pingCount = 0;
+  #waiters: (() => void)[] = [];
 
   constructor(socket: Socket) {
     this.socket = socket;
     socket.on('error', () => undefined);
     socket.on('data', (chunk: Buffer) => {
-      this.#rest = Buffer.concat([this.#rest, chunk]);
-      while (this.#rest.length >= 9 && this.#rest.length >= 9 + this.#rest.readUIntBE(0, 3)) {
-        const end = 9 + this.#rest.readUIntBE(0, 3);
-        const [type = 0, flags = 0] = this.#rest.subarray(3, 5);
-        const id = this.#rest.readUInt32BE(5);
-        this.frames.push({ type, flags, id, payload: this.#rest.subarray(9, end) });
-        this.#rest = this.#rest.subarray(end);
+      this.#buffer = Buffer.concat([this.#buffer, chunk]);
+      while (this.#buffer.length >= 9 && this.#buffer.length >= 9 + this.#buffer.readUIntBE(0, 3)) {
+        const end = 9 + this.#buffer.readUIntBE(0, 3);
+        const [type = 0, flags = 0] = this.#buffer.subarray(3, 5);
+        const id = this.#buffer.readUInt32BE(5);
+        this.frames.push({ type, flags, id, payload: this.#buffer.subarray(9, end) });
+        this.#buffer = this.#buffer.subarray(end);
       }
-      this.#changed();
+      this.#wakeWaiters();
     });
-    socket.on('close', () => this.#changed());
+    socket.on('close', () => this.#wakeWaiters());
   }
 
   /** Connects, and sends the preface and a SETTINGS frame, which is empty by default. */
@@ -59,26 +59,26 @@ export class RawClient implements Disposable {
   /** Waits for the next matching frame. Removes it and all earlier frames from `frames`. */
   async next(type: keyof typeof frameType, id?: number): Promise<Frame> {
     for (;;) {
-      const at = this.frames.findIndex(
+      const index = this.frames.findIndex(
         (frame) => frame.type === frameType[type] && (id === undefined || frame.id === id),
       );
-      const [found] = at < 0 ? [] : this.frames.splice(0, at + 1).slice(-1);
-      if (found !== undefined) return found;
-      await this.#change();
+      const [match] = index < 0 ? [] : this.frames.splice(0, index + 1).slice(-1);
+      if (match !== undefined) return match;
+      await this.#waitForChange();
     }
   }
 
   /** Uses a PING to wait until the server has processed everything sent so far. */
   async settled(): Promise<void> {
-    const payload = Buffer.from(`ping ${String((this.#pings += 1)).padStart(3, '0')}`);
+    const payload = Buffer.from(`ping ${String((this.#pingCount += 1)).padStart(3, '0')}`);
     this.send(frameOf(frameType.ping, 0, 0, payload));
     for (;;) {
-      const at = this.frames.findIndex((frame) => frame.payload.equals(payload));
-      if (at >= 0) {
-        this.frames.splice(at, 1);
+      const index = this.frames.findIndex((frame) => frame.payload.equals(payload));
+      if (index >= 0) {
+        this.frames.splice(index, 1);
         return;
       }
-      await this.#change();
+      await this.#waitForChange();
     }
   }
 
@@ -100,14 +100,14 @@ export class RawClient implements Disposable {
     this.socket.destroy();
   }
 
-  async #change(): Promise<void> {
+  async #waitForChange(): Promise<void> {
     if (this.socket.closed)
       throw new Error(`connection closed; received: ${this.seen().join(', ')}`);
-    await new Promise<void>((resolve) => this.#onChange.push(resolve));
+    await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
 
-  #changed(): void {
-    for (const resolve of this.#onChange.splice(0)) resolve();
+  #wakeWaiters(): void {
+    for (const resolve of this.#waiters.splice(0)) resolve();
   }
 }
 
@@ -140,6 +140,9 @@ export function number(type: keyof typeof frameType, id: number, value: number):
 
 /** Returns the error code and debug text of a GOAWAY or RST_STREAM frame. */
 export function reasonOf(frame: Frame): { code: number; text: string } {
-  const at = frame.type === frameType.goAway ? 4 : 0;
-  return { code: frame.payload.readUInt32BE(at), text: frame.payload.toString('utf8', at + 4) };
+  const offset = frame.type === frameType.goAway ? 4 : 0;
+  return {
+    code: frame.payload.readUInt32BE(offset),
+    text: frame.payload.toString('utf8', offset + 4),
+  };
 }

@@ -25,10 +25,10 @@ export async function startServer(
   const connections: GrpcConnection[] = [];
   const errors: unknown[] = [];
   const accept = (socket: Socket): void => {
-    socket.once('data', (first: Buffer) => {
+    socket.once('data', (firstBytes: Buffer) => {
       socket.pause();
       connections.push(
-        serveGrpc(socket, first, {
+        serveGrpc(socket, firstBytes, {
           services: new Map(Object.entries(methods)),
           clock: systemClock,
           onError: (error) => errors.push(error),
@@ -55,7 +55,7 @@ export async function startServer(
   };
 }
 
-export type Reply = {
+export type CallResult = {
   readonly status: string | undefined;
   readonly message: string | undefined;
   readonly messages: readonly string[];
@@ -70,12 +70,12 @@ export function framed(message: string | Uint8Array): Buffer {
   return Buffer.concat([prefix, body]);
 }
 
-export function unframed(data: Buffer): readonly string[] {
+export function splitMessages(data: Buffer): readonly string[] {
   const messages: string[] = [];
-  for (let at = 0; at < data.length;) {
-    const end = at + 5 + data.readUInt32BE(at + 1);
-    messages.push(data.toString('utf8', at + 5, end));
-    at = end;
+  for (let offset = 0; offset < data.length;) {
+    const end = offset + 5 + data.readUInt32BE(offset + 1);
+    messages.push(data.toString('utf8', offset + 5, end));
+    offset = end;
   }
   return messages;
 }
@@ -92,7 +92,7 @@ export async function call(
   path: string,
   body: Uint8Array,
   headers: Record<string, string> = {},
-): Promise<Reply> {
+): Promise<CallResult> {
   const request = session.request({
     ':method': 'POST',
     ':path': path,
@@ -100,17 +100,17 @@ export async function call(
     te: 'trailers',
     ...headers,
   });
-  const seen: Record<string, unknown> = {};
-  request.on('response', (fields) => void Object.assign(seen, fields));
-  request.on('trailers', (fields) => void Object.assign(seen, fields));
-  const parts: Buffer[] = [];
-  request.on('data', (part: Buffer) => parts.push(part));
+  const responseFields: Record<string, unknown> = {};
+  request.on('response', (fields) => void Object.assign(responseFields, fields));
+  request.on('trailers', (fields) => void Object.assign(responseFields, fields));
+  const chunks: Buffer[] = [];
+  request.on('data', (chunk: Buffer) => chunks.push(chunk));
   request.end(body);
   await once(request, 'close');
   return {
-    status: seen['grpc-status'] as string | undefined,
-    message: seen['grpc-message'] as string | undefined,
-    messages: unframed(Buffer.concat(parts)),
-    headers: seen,
+    status: responseFields['grpc-status'] as string | undefined,
+    message: responseFields['grpc-message'] as string | undefined,
+    messages: splitMessages(Buffer.concat(chunks)),
+    headers: responseFields,
   };
 }
