@@ -32,7 +32,7 @@ export type Claimed = {
 
 const attemptsMax = 10;
 /** How long a node with the same address has to prove that it is alive. */
-const answerMs = 5_000;
+const livenessTimeoutMs = 5_000;
 
 /**
  * Claims a subnet. `preferred` is the node's current or previous subnet, which it gets again if
@@ -55,43 +55,49 @@ async function tryToClaim(
   preferred: Subnet | undefined,
 ): Promise<Subnet | undefined> {
   const { registry, config, holder, logger } = options;
-  const atAddress = leases.filter((lease) => lease.holder?.publicIp === holder.publicIp);
-  const mine = atAddress.filter((lease) => !isOfOther(lease, holder));
-  const own = ownOf(config, mine, preferred);
-  const rival = atAddress.find((lease) => {
-    return isOfOther(lease, holder) && (own?.createdIndex ?? Infinity) > lease.createdIndex;
+  const sameAddressLeases = leases.filter((lease) => lease.holder?.publicIp === holder.publicIp);
+  const localLeases = sameAddressLeases.filter((lease) => !belongsToOtherNode(lease, holder));
+  const current = selectLease(config, localLeases, preferred);
+  const rival = sameAddressLeases.find((lease) => {
+    return (
+      belongsToOtherNode(lease, holder) && (current?.createdIndex ?? Infinity) > lease.createdIndex
+    );
   });
   if (rival !== undefined) {
-    await takeOver(options, rival, own);
+    await challengeRival(options, rival, current);
     return undefined;
   }
-  const stray = mine.find((lease) => lease !== own && lease.ttlSeconds !== undefined);
-  if (stray !== undefined) {
-    const { subnet } = stray;
+  const unusable = localLeases.find((lease) => lease !== current && lease.ttlSeconds !== undefined);
+  if (unusable !== undefined) {
+    const { subnet } = unusable;
     logger.info('releasing a lease that this node cannot use', { subnet: formatSubnet(subnet) });
-    await registry.remove(stray);
+    await registry.remove(unusable);
     return undefined;
   }
-  if (own === undefined) return createLease(options, leases, preferred);
+  if (current === undefined) return createLease(options, leases, preferred);
   const text = leaseText(holder);
-  const isDue = own.ttlSeconds !== undefined && own.ttlSeconds < leaseSeconds / 2;
-  if (own.text === text && !isDue) return own.subnet;
-  return (await registry.replace(own, text))?.subnet;
+  const needsRenewal = current.ttlSeconds !== undefined && current.ttlSeconds < leaseSeconds / 2;
+  if (current.text === text && !needsRenewal) return current.subnet;
+  return (await registry.replace(current, text))?.subnet;
 }
 
 /** If either side has no node ID, the address alone identifies the owner of a lease. */
-function isOfOther({ holder: theirs }: Lease, ours: Holder): boolean {
-  return theirs?.nodeId !== undefined && ours.nodeId !== undefined && theirs.nodeId !== ours.nodeId;
+function belongsToOtherNode({ holder: leaseHolder }: Lease, self: Holder): boolean {
+  return (
+    leaseHolder?.nodeId !== undefined &&
+    self.nodeId !== undefined &&
+    leaseHolder.nodeId !== self.nodeId
+  );
 }
 
-function ownOf(
+function selectLease(
   config: NetworkConfig,
-  mine: readonly Lease[],
+  localLeases: readonly Lease[],
   preferred: Subnet | undefined,
 ): Lease | undefined {
-  const fitting = mine.filter(({ subnet }) => isOffered(config, subnet));
-  const held = fitting.find(({ subnet }) => subnet.first === preferred?.first);
-  return held ?? fitting.find((lease) => lease.ttlSeconds === undefined) ?? fitting[0];
+  const usable = localLeases.filter(({ subnet }) => isOffered(config, subnet));
+  const preferredLease = usable.find(({ subnet }) => subnet.first === preferred?.first);
+  return preferredLease ?? usable.find((lease) => lease.ttlSeconds === undefined) ?? usable[0];
 }
 
 async function createLease(
@@ -102,8 +108,9 @@ async function createLease(
   const taken = leases.map(({ subnet }) => subnet);
   const isFree = (subnet: Subnet): boolean => !taken.some((other) => overlap(other, subnet));
   const free = freeSubnets(config, taken);
-  const again = preferred !== undefined && isOffered(config, preferred) && isFree(preferred);
-  const subnet = again ? preferred : free[prng.below(free.length)];
+  const canReusePreferred =
+    preferred !== undefined && isOffered(config, preferred) && isFree(preferred);
+  const subnet = canReusePreferred ? preferred : free[prng.below(free.length)];
   if (subnet === undefined) throw new FlannelError('E_OUT_OF_SUBNETS', 'out of subnets');
   return (await registry.create(subnet, leaseText(holder))) ? subnet : undefined;
 }
@@ -114,29 +121,29 @@ async function createLease(
  * value. Takes over the lease if it does not, and throws `FlannelError` E_ADDRESS_IN_USE if it
  * does.
  */
-async function takeOver(
+async function challengeRival(
   { registry, holder, clock, logger, signal }: ClaimOptions,
   rival: Lease,
-  own: Lease | undefined,
+  current: Lease | undefined,
 ): Promise<void> {
   const { nodeId } = rival.holder ?? {};
   const subnet = formatSubnet(rival.subnet);
   logger.info('checking whether the node with the same address is alive', { nodeId, subnet });
-  const question = JSON.stringify({ ...JSON.parse(rival.text), AskedBy: holder.nodeId });
-  const asked = await registry.replace(rival, question, rival.ttlSeconds);
-  if (asked === undefined) return;
-  await clock.sleep(answerMs, { signal });
-  if ((await registry.replace(asked, leaseText(holder))) !== undefined) return;
-  if (own?.ttlSeconds !== undefined) await registry.remove(own);
-  const who = `node ${nodeId}, which has the subnet ${subnet}`;
+  const challengeText = JSON.stringify({ ...JSON.parse(rival.text), AskedBy: holder.nodeId });
+  const challenged = await registry.replace(rival, challengeText, rival.ttlSeconds);
+  if (challenged === undefined) return;
+  await clock.sleep(livenessTimeoutMs, { signal });
+  if ((await registry.replace(challenged, leaseText(holder))) !== undefined) return;
+  if (current?.ttlSeconds !== undefined) await registry.remove(current);
+  const rivalDescription = `node ${nodeId}, which has the subnet ${subnet}`;
   throw new FlannelError(
     'E_ADDRESS_IN_USE',
-    `the public address ${holder.publicIp} is already used by ${who}. Give each node a unique address`,
+    `the public address ${holder.publicIp} is already used by ${rivalDescription}. Give each node a unique address`,
   );
 }
 
 /** A node picks randomly among this many free subnets, so nodes that start together rarely collide. */
-const choicesMax = 100;
+const candidatesMax = 100;
 
 /** Returns the first free subnets, which overlap none of `taken`. The taken subnets may have any prefix length. */
 export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): readonly Subnet[] {
@@ -144,16 +151,16 @@ export function freeSubnets(config: NetworkConfig, taken: readonly Subnet[]): re
   const size = sizeOf(length);
   const free: Subnet[] = [];
   let next = subnetMin;
-  const offerUpTo = (end: number): void => {
-    for (; next + size <= end && next <= subnetMax && free.length < choicesMax; next += size) {
+  const collectUpTo = (end: number): void => {
+    for (; next + size <= end && next <= subnetMax && free.length < candidatesMax; next += size) {
       free.push({ first: next, length });
     }
   };
   for (const subnet of [...taken].sort((a, b) => a.first - b.first)) {
-    offerUpTo(subnet.first);
+    collectUpTo(subnet.first);
     const end = subnet.first + sizeOf(subnet.length);
     if (end > next) next = subnetMin + Math.ceil((end - subnetMin) / size) * size;
   }
-  offerUpTo(subnetMax + size);
+  collectUpTo(subnetMax + size);
   return free;
 }

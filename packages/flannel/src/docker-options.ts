@@ -12,19 +12,19 @@ export type DockerOptionsForm = {
 };
 
 /** Returns the lines of a systemd EnvironmentFile. */
-export function dockerOptions(settings: SubnetSettings, form: DockerOptionsForm): string {
+export function dockerOptions(settings: SubnetSettings, format: DockerOptionsForm): string {
   // Only one of flannel and Docker may masquerade.
   const ipMasq = `--ip-masq=${!settings.ipMasq}`;
   const options = [
     ['BIP', `--bip=${bridgeAddress(settings.subnet)}`],
-    ...(form.withIpMasq ? [['IPMASQ', ipMasq]] : []),
+    ...(format.withIpMasq ? [['IPMASQ', ipMasq]] : []),
     ['MTU', `--mtu=${settings.mtu}`],
   ] as const;
-  const single = options.map(([name, option]) => `DOCKER_OPT_${name}="${option}"\n`);
+  const individualLines = options.map(([name, option]) => `DOCKER_OPT_${name}="${option}"\n`);
   return [
-    ...(form.single ? single : []),
+    ...(format.single ? individualLines : []),
     combinedLine(
-      form,
+      format,
       options.map(([, option]) => option),
     ),
   ].join('');
@@ -35,7 +35,7 @@ function combinedLine(
   options: readonly (string | undefined)[],
 ): string {
   if (combined === undefined) return '';
-  const before = combined.before === '' ? '' : `${combined.before} `;
-  const quoted = before.replace(/["\\$`]/g, '\\$&');
-  return `${combined.name}="${quoted} ${options.join(' ')}"\n`;
+  const existing = combined.before === '' ? '' : `${combined.before} `;
+  const escaped = existing.replace(/["\\$`]/g, '\\$&');
+  return `${combined.name}="${escaped} ${options.join(' ')}"\n`;
 }

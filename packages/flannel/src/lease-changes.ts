@@ -9,14 +9,14 @@ export type LeaseChanges = {
 };
 
 export function leaseChanges(before: readonly Lease[], after: readonly Lease[]): LeaseChanges {
-  const old = byName(before);
-  const now = byName(after);
+  const oldByName = indexByName(before);
+  const newByName = indexByName(after);
   return {
-    added: after.filter((lease) => old.get(leaseName(lease.subnet))?.text !== lease.text),
-    removed: before.filter((lease) => !now.has(leaseName(lease.subnet))),
+    added: after.filter((lease) => oldByName.get(leaseName(lease.subnet))?.text !== lease.text),
+    removed: before.filter((lease) => !newByName.has(leaseName(lease.subnet))),
   };
 }
 
-function byName(leases: readonly Lease[]): ReadonlyMap<string, Lease> {
+function indexByName(leases: readonly Lease[]): ReadonlyMap<string, Lease> {
   return new Map(leases.map((lease) => [leaseName(lease.subnet), lease]));
 }

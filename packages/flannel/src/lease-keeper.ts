@@ -26,9 +26,9 @@ export class LeaseKeeper {
   readonly #rounds: Rounds;
   #watching = new AbortController();
   #subnet: Subnet | undefined;
-  #others: readonly Lease[] = [];
+  #otherLeases: readonly Lease[] = [];
   /** The last problem that was logged. Cleared by the next successful round. */
-  #problem: string | undefined;
+  #lastProblem: string | undefined;
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options;
@@ -58,42 +58,42 @@ export class LeaseKeeper {
     // Stop watching first, so that the writes of a claim that fails do not trigger another round.
     this.#watching.abort();
     try {
-      const claimed = await claimSubnet({ ...this.#options, signal }, preferred);
+      const claim = await claimSubnet({ ...this.#options, signal }, preferred);
       if (signal.aborted) return;
-      this.#watch(claimed.index + 1);
-      this.#tell(claimed);
+      this.#watch(claim.index + 1);
+      this.#notify(claim);
     } catch (error) {
       if (signal.aborted) return;
-      this.#tellProblem(error);
+      this.#logProblem(error);
       // Do not retry right away, which would challenge the node with the same address again.
       if (!(error instanceof FlannelError && error.code === 'E_ADDRESS_IN_USE')) throw error;
     }
   }
 
-  #tellProblem(error: unknown): void {
+  #logProblem(error: unknown): void {
     const problem = error instanceof FlannelError ? error.message : 'etcd request failed';
-    if (problem !== this.#problem) {
-      const what =
+    if (problem !== this.#lastProblem) {
+      const message =
         this.#subnet === undefined ? 'no subnet acquired yet' : 'cannot maintain the lease';
-      this.#options.logger.warn(what, { error: errorMessage(error) });
+      this.#options.logger.warn(message, { error: errorMessage(error) });
     }
-    this.#problem = problem;
+    this.#lastProblem = problem;
   }
 
-  #tell({ subnet, leases }: Claimed): void {
+  #notify({ subnet, leases }: Claimed): void {
     const { logger, onSubnet, onChanges } = this.#options;
-    this.#problem = undefined;
-    const before = this.#subnet;
-    if (before?.first !== subnet.first) {
+    this.#lastProblem = undefined;
+    const previousSubnet = this.#subnet;
+    if (previousSubnet?.first !== subnet.first) {
       onSubnet(subnet);
       this.#subnet = subnet;
       const fields = { subnet: formatSubnet(subnet) };
-      if (before === undefined) logger.info('acquired a subnet', fields);
+      if (previousSubnet === undefined) logger.info('acquired a subnet', fields);
       else logger.warn('lost the subnet and acquired another', fields);
     }
-    const others = leases.filter((lease) => !overlap(lease.subnet, subnet));
-    const changes = leaseChanges(this.#others, others);
-    this.#others = others;
+    const otherLeases = leases.filter((lease) => !overlap(lease.subnet, subnet));
+    const changes = leaseChanges(this.#otherLeases, otherLeases);
+    this.#otherLeases = otherLeases;
     for (const lease of changes.added.filter(({ holder }) => holder === undefined)) {
       logger.warn('cannot read a lease', { subnet: formatSubnet(lease.subnet), text: lease.text });
     }

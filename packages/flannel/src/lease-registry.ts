@@ -48,7 +48,7 @@ export class LeaseRegistry {
   async read(): Promise<{ readonly leases: readonly Lease[]; readonly index: number }> {
     try {
       const options = { recursive: true, quorum: true };
-      const { node, etcdIndex } = await this.#etcd.keys.get(this.#subnets, options);
+      const { node, etcdIndex } = await this.#etcd.keys.get(this.#subnetsKey, options);
       const leases = node.nodes.map(readLease).filter((lease) => lease !== undefined);
       return { leases, index: etcdIndex };
     } catch (error) {
@@ -60,8 +60,8 @@ export class LeaseRegistry {
   /** Resolves to false if the subnet already has a lease. */
   async create(subnet: Subnet, text: string): Promise<boolean> {
     const options = { prevExist: false, ttl: leaseSeconds };
-    const set = this.#etcd.keys.set(this.#keyOf(subnet), text, options);
-    return (await unless([keyExists], set)) !== undefined;
+    const write = this.#etcd.keys.set(this.#leaseKey(subnet), text, options);
+    return (await ignoreErrorCodes([keyExists], write)) !== undefined;
   }
 
   /**
@@ -71,15 +71,15 @@ export class LeaseRegistry {
   async replace(lease: Lease, text: string, ttlSeconds = leaseSeconds): Promise<Lease | undefined> {
     const ttl = lease.ttlSeconds === undefined ? undefined : Math.max(1, ttlSeconds);
     const options = { prevIndex: lease.modifiedIndex, ttl };
-    const set = this.#etcd.keys.set(this.#keyOf(lease.subnet), text, options);
-    const answer = await unless([keyNotFound, compareFailed], set);
-    return answer === undefined ? undefined : readLease(answer.node);
+    const write = this.#etcd.keys.set(this.#leaseKey(lease.subnet), text, options);
+    const response = await ignoreErrorCodes([keyNotFound, compareFailed], write);
+    return response === undefined ? undefined : readLease(response.node);
   }
 
   /** Does nothing if the lease changed after it was read. */
   async remove({ subnet, modifiedIndex: prevIndex }: Lease): Promise<void> {
-    const removal = this.#etcd.keys.delete(this.#keyOf(subnet), { prevIndex });
-    await unless([keyNotFound, compareFailed], removal);
+    const removal = this.#etcd.keys.delete(this.#leaseKey(subnet), { prevIndex });
+    await ignoreErrorCodes([keyNotFound, compareFailed], removal);
   }
 
   /**
@@ -87,7 +87,7 @@ export class LeaseRegistry {
    * past. Also resolves if that history has been cleared, or if `signal` aborts.
    */
   async nextChange(fromIndex: number, signal: AbortSignal): Promise<void> {
-    const changes = this.#etcd.watch(this.#subnets, {
+    const changes = this.#etcd.watch(this.#subnetsKey, {
       recursive: true,
       waitIndex: fromIndex,
       signal,
@@ -101,17 +101,17 @@ export class LeaseRegistry {
     }
   }
 
-  get #subnets(): string {
+  get #subnetsKey(): string {
     return `${this.#prefix}/subnets`;
   }
 
-  #keyOf(subnet: Subnet): string {
-    return `${this.#subnets}/${leaseName(subnet)}`;
+  #leaseKey(subnet: Subnet): string {
+    return `${this.#subnetsKey}/${leaseName(subnet)}`;
   }
 }
 
 /** Resolves to undefined if `change` fails with one of the etcd error `codes`. */
-async function unless(
+async function ignoreErrorCodes(
   codes: readonly number[],
   change: Promise<KeyResponse>,
 ): Promise<KeyResponse | undefined> {

@@ -49,7 +49,7 @@ export function readLease({ key, value = '', ...node }: EtcdNode): Lease | undef
   if (node.dir || first === undefined || length > 32) return undefined;
   return {
     subnet: { first: startOfBlock(first, length), length },
-    holder: readHolder(value),
+    holder: parseHolder(value),
     text: value,
     ttlSeconds: node.ttl,
     createdIndex: node.createdIndex,
@@ -57,7 +57,7 @@ export function readLease({ key, value = '', ...node }: EtcdNode): Lease | undef
   };
 }
 
-function readHolder(text: string): Holder | undefined {
+function parseHolder(text: string): Holder | undefined {
   try {
     const fields = JSON.parse(text) as Record<string, unknown>;
     const { PublicIP: publicIp, NodeID: nodeId, BackendType: type, BackendData: data } = fields;

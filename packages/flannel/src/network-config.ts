@@ -23,20 +23,20 @@ const subnetLengthMax = 30;
 
 /** Throws `FlannelError` E_NETWORK_CONFIG for an invalid configuration. Unknown fields are ignored. */
 export function parseNetworkConfig(text: string): NetworkConfig {
-  const fields = fieldsOf(parseJson(text), 'the configuration');
-  const network = networkOf(fields);
-  const subnetLength = subnetLengthOf(fields, network);
+  const fields = toFields(parseJson(text), 'the configuration');
+  const network = readNetwork(fields);
+  const subnetLength = readSubnetLength(fields, network);
   const size = sizeOf(subnetLength);
-  const last = network.first + sizeOf(network.length) - size;
+  const lastSubnet = network.first + sizeOf(network.length) - size;
   // Skip the first subnet by default, because ping mistakes its addresses for broadcast addresses.
-  const subnetMin = boundOf(fields, 'SubnetMin', network, subnetLength) ?? network.first + size;
-  const subnetMax = boundOf(fields, 'SubnetMax', network, subnetLength) ?? last;
+  const subnetMin = readBound(fields, 'SubnetMin', network, subnetLength) ?? network.first + size;
+  const subnetMax = readBound(fields, 'SubnetMax', network, subnetLength) ?? lastSubnet;
   if (subnetMin > subnetMax) {
     const range = `${formatAddress(subnetMin)} to ${formatAddress(subnetMax)}`;
-    throw refused(`there is no subnet of length ${subnetLength} from ${range}`);
+    throw configError(`there is no subnet of length ${subnetLength} from ${range}`);
   }
-  const backendOptions = fieldsOf(fields.get('backend') ?? { Type: 'vxlan' }, 'Backend');
-  const backendType = backendTypeOf(backendOptions);
+  const backendOptions = toFields(fields.get('backend') ?? { Type: 'vxlan' }, 'Backend');
+  const backendType = readBackendType(backendOptions);
   return { network, subnetLength, subnetMin, subnetMax, backendType, backendOptions };
 }
 
@@ -45,31 +45,33 @@ export function isOffered(config: NetworkConfig, { first, length }: Subnet): boo
   return length === config.subnetLength && first >= config.subnetMin && first <= config.subnetMax;
 }
 
-function networkOf(fields: Fields): Subnet {
+function readNetwork(fields: Fields): Subnet {
   const text = fields.get('network') ?? '';
   const network = typeof text === 'string' ? parseSubnet(text) : undefined;
   if (network !== undefined) return network;
-  if (text === '') throw refused('Network is missing. Set it to a network such as 10.1.0.0/16');
-  throw refused(
+  if (text === '') throw configError('Network is missing. Set it to a network such as 10.1.0.0/16');
+  throw configError(
     `Network is ${JSON.stringify(text)}, but must be an IPv4 network such as 10.1.0.0/16`,
   );
 }
 
-function subnetLengthOf(fields: Fields, network: Subnet): number {
-  const given = fields.get('subnetlen') ?? 0;
-  if (typeof given !== 'number' || !Number.isInteger(given) || given < 0) {
-    throw refused(`SubnetLen is ${JSON.stringify(given)}, but must be a prefix length such as 24`);
+function readSubnetLength(fields: Fields, network: Subnet): number {
+  const configured = fields.get('subnetlen') ?? 0;
+  if (typeof configured !== 'number' || !Number.isInteger(configured) || configured < 0) {
+    throw configError(
+      `SubnetLen is ${JSON.stringify(configured)}, but must be a prefix length such as 24`,
+    );
   }
-  if (given > 0 && given < network.length) {
-    throw refused('HostSubnet is larger network than Network');
+  if (configured > 0 && configured < network.length) {
+    throw configError('HostSubnet is larger network than Network');
   }
-  const length = given > 0 ? given : Math.max(24, network.length + 1);
+  const length = configured > 0 ? configured : Math.max(24, network.length + 1);
   if (length <= subnetLengthMax) return length;
-  const whose = given > 0 ? 'SubnetLen' : `The subnet of a node in ${formatSubnet(network)}`;
-  throw refused(`${whose} must be less than /${subnetLengthMax + 1}`);
+  const subject = configured > 0 ? 'SubnetLen' : `The subnet of a node in ${formatSubnet(network)}`;
+  throw configError(`${subject} must be less than /${subnetLengthMax + 1}`);
 }
 
-function boundOf(
+function readBound(
   fields: Fields,
   name: 'SubnetMin' | 'SubnetMax',
   network: Subnet,
@@ -79,35 +81,38 @@ function boundOf(
   if (text === undefined) return undefined;
   const address = typeof text === 'string' ? parseAddress(text) : undefined;
   if (address === undefined)
-    throw refused(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
-  if (!contains(network, address)) throw refused(`${name} is not in the range of the Network`);
+    throw configError(`${name} is ${JSON.stringify(text)}, but must be an IPv4 address`);
+  if (!contains(network, address)) throw configError(`${name} is not in the range of the Network`);
   if (startOfBlock(address, subnetLength) === address) return address;
-  throw refused(`${name} is not on a SubnetLen boundary: ${formatAddress(address)}`);
+  throw configError(`${name} is not on a SubnetLen boundary: ${formatAddress(address)}`);
 }
 
-function backendTypeOf(options: Fields): string {
+function readBackendType(options: Fields): string {
   const type = options.get('type') ?? '';
   if (typeof type === 'string') return type;
-  throw refused(`Backend.Type is ${JSON.stringify(type)}, but must be a string`);
+  throw configError(`Backend.Type is ${JSON.stringify(type)}, but must be a string`);
 }
 
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw refused(`it is not valid JSON: ${error instanceof Error ? error.message : ''}`, error);
+    throw configError(
+      `it is not valid JSON: ${error instanceof Error ? error.message : ''}`,
+      error,
+    );
   }
 }
 
 /** Follows Go's JSON decoding: names are case-insensitive, the last duplicate wins, and null counts as absent. */
-function fieldsOf(value: unknown, what: string): Fields {
+function toFields(value: unknown, label: string): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw refused(`${what} is not a JSON object`);
+    throw configError(`${label} is not a JSON object`);
   }
-  const present = Object.entries(value).filter(([, field]) => field !== null);
-  return new Map(present.map(([name, field]) => [name.toLowerCase(), field]));
+  const entries = Object.entries(value).filter(([, field]) => field !== null);
+  return new Map(entries.map(([name, field]) => [name.toLowerCase(), field]));
 }
 
-function refused(why: string, cause?: unknown): FlannelError {
-  return new FlannelError('E_NETWORK_CONFIG', why, { cause });
+function configError(reason: string, cause?: unknown): FlannelError {
+  return new FlannelError('E_NETWORK_CONFIG', reason, { cause });
 }

@@ -10,7 +10,7 @@ export type Subnet = {
 
 export function parseAddress(text: string): number | undefined {
   if (!isIPv4(text)) return undefined;
-  return text.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
+  return text.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
 }
 
 export function formatAddress(address: number): string {

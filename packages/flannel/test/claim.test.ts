@@ -89,12 +89,12 @@ describe('claimSubnet', () => {
   });
 
   it('makes ten attempts when it loses races, but does not retry a store error', async () => {
-    const tries: string[] = [];
-    const claimWith = (before: (key: string) => Promise<unknown>): Promise<string> => {
+    const attemptedKeys: string[] = [];
+    const claimWithHook = (beforeSet: (key: string) => Promise<unknown>): Promise<string> => {
       const etcd = intercepted(store(), async (send, method, key) => {
         if (method === 'set') {
-          tries.push(key);
-          await before(key);
+          attemptedKeys.push(key);
+          await beforeSet(key);
         }
         return send();
       });
@@ -103,22 +103,24 @@ describe('claimSubnet', () => {
     };
 
     await expect(
-      claimWith((key) => store().keys.set(key, '{"PublicIP":"10.0.0.2"}')),
+      claimWithHook((key) => store().keys.set(key, '{"PublicIP":"10.0.0.2"}')),
     ).rejects.toMatchObject({
       code: 'E_LOST_RACES',
       message: 'Max retries reached trying to acquire a subnet',
     });
-    expect(tries.splice(0)).toHaveLength(10);
+    expect(attemptedKeys.splice(0)).toHaveLength(10);
     const failure = new ClientError('E_NO_ENDPOINT', 'the store is down');
-    await expect(claimWith(() => Promise.reject(failure))).rejects.toBe(failure);
-    expect(tries).toHaveLength(1);
+    await expect(claimWithHook(() => Promise.reject(failure))).rejects.toBe(failure);
+    expect(attemptedKeys).toHaveLength(1);
   });
 
   it('fails while a live node has the same address', async () => {
     const text = '{"PublicIP":"10.0.0.1","NodeID":"a"}';
     await network.write('10.1.7.0-24', text, 100);
 
-    const refusal = expect(claim(network.node('10.0.0.1', { nodeId: 'b' }))).rejects.toMatchObject({
+    const rejection = expect(
+      claim(network.node('10.0.0.1', { nodeId: 'b' })),
+    ).rejects.toMatchObject({
       code: 'E_ADDRESS_IN_USE',
     });
     await network.until(async () => {
@@ -129,7 +131,7 @@ describe('claimSubnet', () => {
     await network.write('10.1.7.0-24', text, 100);
     await network.clock.advance(5_000);
 
-    await refusal;
+    await rejection;
     expect(await network.values()).toEqual({ '10.1.7.0-24': text });
   });
 });

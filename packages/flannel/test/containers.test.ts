@@ -16,20 +16,20 @@ FLANNEL_IPMASQ=false
 const settings = parseSubnetFile(text);
 
 it("writes the subnet file in flannel's format, and leaves no other file behind", () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
-  const path = join(folder, 'run/subnet.env');
+  const dir = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
+  const path = join(dir, 'run/subnet.env');
 
   replaceFile(path, subnetFileText(settings));
   replaceFile(path, subnetFileText(settings));
 
   expect(readFileSync(path, 'utf8')).toBe(text);
-  expect(readdirSync(join(folder, 'run'))).toEqual(['subnet.env']);
-  rmSync(folder, { recursive: true });
+  expect(readdirSync(join(dir, 'run'))).toEqual(['subnet.env']);
+  rmSync(dir, { recursive: true });
 });
 
 it('parses a subnet file with CRLF line endings, trailing spaces and quotes', () => {
-  const saved = text.replaceAll('\n', ' \r\n').replace('1450', '"1450"');
-  expect(parseSubnetFile(saved)).toEqual(settings);
+  const handEdited = text.replaceAll('\n', ' \r\n').replace('1450', '"1450"');
+  expect(parseSubnetFile(handEdited)).toEqual(settings);
 });
 
 it('rejects a subnet file with an invalid value, and names the variable', () => {
@@ -63,13 +63,13 @@ it("disables Docker's masquerading when flannel masquerades, and keeps existing 
 });
 
 it('rejects a subnet file above 64 KiB in mk-docker-opts', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'subnet.env');
+  const dir = mkdtempSync(join(tmpdir(), 'corral-flannel-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const path = join(dir, 'subnet.env');
   writeFileSync(path, text.padEnd(64 * 1024 + 1, '\n'));
   const errors: string[] = [];
 
-  const code = runMkDockerOpts(['-f', path, '-d', join(folder, 'docker.env')], {
+  const code = runMkDockerOpts(['-f', path, '-d', join(dir, 'docker.env')], {
     environment: {},
     stderr: (line) => void errors.push(line),
   });

@@ -13,12 +13,12 @@ beforeEach(() => {
 });
 afterEach(() => network.close());
 
-const one = { previous: parseSubnet('10.1.1.0/24') };
-const two = { previous: parseSubnet('10.1.2.0/24') };
+const prefersSubnet1 = { previous: parseSubnet('10.1.1.0/24') };
+const prefersSubnet2 = { previous: parseSubnet('10.1.2.0/24') };
 
 describe('keeping a subnet', () => {
   it('recreates a deleted lease', async () => {
-    const { subnets } = network.start(network.node('10.0.0.1'), one);
+    const { subnets } = network.start(network.node('10.0.0.1'), prefersSubnet1);
     await network.until(() => expect(subnets).toEqual(['10.1.1.0/24']));
 
     await network.remove('10.1.1.0-24');
@@ -30,7 +30,7 @@ describe('keeping a subnet', () => {
   });
 
   it('renews the lease when half of its TTL has passed', async () => {
-    const { subnets } = network.start(network.node('10.0.0.1'), one);
+    const { subnets } = network.start(network.node('10.0.0.1'), prefersSubnet1);
     await network.until(() => expect(subnets).toHaveLength(1));
 
     await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.1"}', leaseSeconds / 2 - 1);
@@ -47,7 +47,10 @@ describe('keeping a subnet', () => {
       return isDown ? Promise.reject(failure) : send();
     });
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
-    const { subnets, log } = network.start({ ...network.node('10.0.0.1'), registry }, one);
+    const { subnets, log } = network.start(
+      { ...network.node('10.0.0.1'), registry },
+      prefersSubnet1,
+    );
     await network.until(() => expect(subnets).toHaveLength(1));
 
     isDown = true;
@@ -68,7 +71,7 @@ describe('keeping a subnet', () => {
 });
 
 it('acquires another subnet when its own was given to another node', async () => {
-  const { subnets, log } = network.start(network.node('10.0.0.1'), one);
+  const { subnets, log } = network.start(network.node('10.0.0.1'), prefersSubnet1);
   await network.until(() => expect(subnets).toHaveLength(1));
 
   await network.write('10.1.1.0-24', '{"PublicIP":"10.0.0.9"}', 100);
@@ -88,32 +91,32 @@ it('acquires another subnet when its own was given to another node', async () =>
 describe('leases of other nodes', () => {
   it('reports each change once, and ignores renewals', async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
-    const { news } = network.start(network.node('10.0.0.1'), one);
-    await network.until(() => expect(news).toEqual(['+10.1.3.0/24 10.0.0.3']));
+    const { news: events } = network.start(network.node('10.0.0.1'), prefersSubnet1);
+    await network.until(() => expect(events).toEqual(['+10.1.3.0/24 10.0.0.3']));
 
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
-    network.start(network.node('10.0.0.2'), two);
-    await network.until(() => expect(news).toHaveLength(2));
+    network.start(network.node('10.0.0.2'), prefersSubnet2);
+    await network.until(() => expect(events).toHaveLength(2));
     await network.remove('10.1.3.0-24');
-    await network.until(() => expect(news).toHaveLength(3));
+    await network.until(() => expect(events).toHaveLength(3));
 
-    expect(news.slice(1)).toEqual(['+10.1.2.0/24 10.0.0.2', '-10.1.3.0/24']);
+    expect(events.slice(1)).toEqual(['+10.1.2.0/24 10.0.0.2', '-10.1.3.0/24']);
   });
 
   it('reports changes even when the store has cleared their history', async () => {
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.3"}');
     await network.write('10.1.4.0-24', '{"PublicIP":"10.0.0.4"}');
     const client = store();
-    let forget = (): void => undefined;
-    const forgotten = new Promise<void>((resolve) => (forget = resolve));
-    let watches = 0;
+    let clearHistory = (): void => undefined;
+    const historyCleared = new Promise<void>((resolve) => (clearHistory = resolve));
+    let watchCount = 0;
     /** The first watch fails as if a thousand other changes had pushed its index out of the history. */
     async function* watch(
-      ...words: Parameters<EtcdClient['watch']>
+      ...args: Parameters<EtcdClient['watch']>
     ): ReturnType<EtcdClient['watch']> {
-      watches += 1;
-      if (watches > 1) return yield* client.watch(...words);
-      await forgotten;
+      watchCount += 1;
+      if (watchCount > 1) return yield* client.watch(...args);
+      await historyCleared;
       const message = 'The event in requested index is outdated and cleared';
       throw new EtcdApiError({
         errorCode: 401,
@@ -126,21 +129,24 @@ describe('leases of other nodes', () => {
     }
     const etcd = { keys: client.keys, watch };
     const registry = new LeaseRegistry({ etcd, prefix: network.prefix });
-    const { news } = network.start({ ...network.node('10.0.0.1'), registry }, one);
-    await network.until(() => expect(news).toHaveLength(2));
+    const { news: events } = network.start(
+      { ...network.node('10.0.0.1'), registry },
+      prefersSubnet1,
+    );
+    await network.until(() => expect(events).toHaveLength(2));
 
     await network.write('10.1.3.0-24', '{"PublicIP":"10.0.0.5"}');
     await network.remove('10.1.4.0-24');
-    forget();
-    await network.until(() => expect(news).toHaveLength(4));
+    clearHistory();
+    await network.until(() => expect(events).toHaveLength(4));
 
-    expect(news.slice(2)).toEqual(['-10.1.4.0/24', '+10.1.3.0/24 10.0.0.5']);
+    expect(events.slice(2)).toEqual(['-10.1.4.0/24', '+10.1.3.0/24 10.0.0.5']);
   });
 });
 
 describe('a node with the same address as another', () => {
   it('gets no subnet while the other is alive, and logs which node has the address', async () => {
-    const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), one);
+    const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
     await network.until(() => expect(first.subnets).toHaveLength(1));
 
     const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }));
@@ -175,14 +181,14 @@ describe('a node with the same address as another', () => {
   });
 
   it('rejects exactly one of two nodes that start at the same time', async () => {
-    const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), one);
-    const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }), two);
+    const first = network.start(network.node('10.0.0.1', { nodeId: 'a' }), prefersSubnet1);
+    const second = network.start(network.node('10.0.0.1', { nodeId: 'b' }), prefersSubnet2);
 
     await network.until(async () => {
-      const refused = [first, second].filter(({ log }) =>
+      const rejected = [first, second].filter(({ log }) =>
         log.lines.some(({ fields }) => String(fields['error']).includes('is already used by node')),
       );
-      expect(refused).toHaveLength(1);
+      expect(rejected).toHaveLength(1);
       expect(Object.keys(await network.values())).toHaveLength(1);
     });
   });

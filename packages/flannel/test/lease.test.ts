@@ -7,9 +7,13 @@ import { parseNetworkConfig } from '../src/network-config.js';
 import { formatSubnet, overlap, parseSubnet } from '../src/subnet.js';
 import type { Subnet } from '../src/subnet.js';
 
-const subnetOf = (text: string): Subnet => parseSubnet(text) ?? { first: 0, length: 0 };
+const toSubnet = (text: string): Subnet => parseSubnet(text) ?? { first: 0, length: 0 };
 
-const leaseOf = (name: string, value = '{"PublicIP":"10.0.0.1"}', dir = false): Lease | undefined =>
+const makeLease = (
+  name: string,
+  value = '{"PublicIP":"10.0.0.1"}',
+  dir = false,
+): Lease | undefined =>
   readLease({
     key: `/coreos.com/network/subnets/${name}`,
     value,
@@ -27,14 +31,14 @@ describe('the lease format', () => {
     expect(leaseText({ publicIp: '10.209.0.1', nodeId: 'a1' })).toBe(
       '{"PublicIP":"10.209.0.1","NodeID":"a1"}',
     );
-    expect(leaseName(subnetOf('10.210.44.0/24'))).toBe('10.210.44.0-24');
+    expect(leaseName(toSubnet('10.210.44.0/24'))).toBe('10.210.44.0-24');
   });
 
   it('parses what any flannel version writes', () => {
     const text =
       '{"PublicIP":"10.0.0.2","PublicIPv6":null,"BackendType":"vxlan","BackendData":{"VNI":1}}';
-    expect(leaseOf('10.1.2.0-24&fd00:1::-64', text)).toMatchObject({
-      subnet: subnetOf('10.1.2.0/24'),
+    expect(makeLease('10.1.2.0-24&fd00:1::-64', text)).toMatchObject({
+      subnet: toSubnet('10.1.2.0/24'),
       holder: { publicIp: '10.0.0.2', nodeId: undefined },
       text,
       ttlSeconds: 60,
@@ -43,22 +47,26 @@ describe('the lease format', () => {
 
   it('keeps the subnet taken even if the value cannot be parsed', () => {
     for (const value of ['', '{', 'null', '{"PublicIP":7}', '{"PublicIP":"here"}']) {
-      expect(leaseOf('10.1.2.0-24', value)).toMatchObject({ holder: undefined });
+      expect(makeLease('10.1.2.0-24', value)).toMatchObject({ holder: undefined });
     }
   });
 
   it('ignores keys that do not name a subnet', () => {
     const names = ['notes', '10.1.2-24', '10.1.2.999-24', '10.1.2.0-33'];
-    expect(names.map((name) => leaseOf(name))).toEqual(names.map(() => undefined));
-    expect(leaseOf('10.1.2.0-24', '', true)).toBeUndefined();
+    expect(names.map((name) => makeLease(name))).toEqual(names.map(() => undefined));
+    expect(makeLease('10.1.2.0-24', '', true)).toBeUndefined();
   });
 });
 
 it('finds added, removed and changed leases between two reads', () => {
-  const read = (...names: readonly (readonly [string, string?])[]): readonly Lease[] =>
-    names.map(([name, value]) => leaseOf(name, value)).filter((lease) => lease !== undefined);
-  const before = read(['10.1.1.0-24'], ['10.1.2.0-24'], ['10.1.3.0-24']);
-  const after = read(['10.1.1.0-24'], ['10.1.2.0-24', '{"PublicIP":"10.0.0.9"}'], ['10.1.4.0-24']);
+  const makeLeases = (...names: readonly (readonly [string, string?])[]): readonly Lease[] =>
+    names.map(([name, value]) => makeLease(name, value)).filter((lease) => lease !== undefined);
+  const before = makeLeases(['10.1.1.0-24'], ['10.1.2.0-24'], ['10.1.3.0-24']);
+  const after = makeLeases(
+    ['10.1.1.0-24'],
+    ['10.1.2.0-24', '{"PublicIP":"10.0.0.9"}'],
+    ['10.1.4.0-24'],
+  );
 
   const { added, removed } = leaseChanges(before, after);
 
@@ -68,32 +76,34 @@ it('finds added, removed and changed leases between two reads', () => {
 });
 
 describe('freeSubnets', () => {
-  const freeIn = (config: object, ...taken: readonly string[]): readonly string[] =>
-    freeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(subnetOf)).map(formatSubnet);
+  const findFree = (config: object, ...taken: readonly string[]): readonly string[] =>
+    freeSubnets(parseNetworkConfig(JSON.stringify(config)), taken.map(toSubnet)).map(formatSubnet);
 
   it('returns the subnets that overlap no lease of any prefix length', () => {
     const config = { Network: '10.1.0.0/21', SubnetMax: '10.1.6.0' };
-    expect(freeIn(config)).toHaveLength(6);
-    expect(freeIn(config, '10.1.4.0/23', '10.1.2.64/26', '10.1.2.0/26', '10.9.0.0/24')).toEqual([
+    expect(findFree(config)).toHaveLength(6);
+    expect(findFree(config, '10.1.4.0/23', '10.1.2.64/26', '10.1.2.0/26', '10.9.0.0/24')).toEqual([
       '10.1.1.0/24',
       '10.1.3.0/24',
       '10.1.6.0/24',
     ]);
-    expect(freeIn(config, '10.0.0.0/8')).toEqual([]);
+    expect(findFree(config, '10.0.0.0/8')).toEqual([]);
   });
 
   it('returns at most the first 100', () => {
-    const free = freeIn({ Network: '10.0.0.0/8' }, '10.0.1.0/24');
+    const free = findFree({ Network: '10.0.0.0/8' }, '10.0.1.0/24');
     expect([free.length, free[0], free.at(-1)]).toEqual([100, '10.0.2.0/24', '10.0.101.0/24']);
   });
 
   it('agrees with a brute-force search', () => {
     const config = parseNetworkConfig('{"Network":"10.1.0.0/24","SubnetLen":28}');
-    const all = freeSubnets(config, []);
+    const allSubnets = freeSubnets(config, []);
     for (let first = 0; first < 256; first += 4) {
       for (const length of [25, 26, 28, 30]) {
-        const taken = [subnetOf(`10.1.0.${first}/${length}`), subnetOf('10.1.0.96/27')];
-        const expected = all.filter((subnet) => !taken.some((other) => overlap(subnet, other)));
+        const taken = [toSubnet(`10.1.0.${first}/${length}`), toSubnet('10.1.0.96/27')];
+        const expected = allSubnets.filter(
+          (subnet) => !taken.some((other) => overlap(subnet, other)),
+        );
         expect(freeSubnets(config, taken)).toEqual(expected);
       }
     }

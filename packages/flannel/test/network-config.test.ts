@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseNetworkConfig } from '../src/network-config.js';
 import { formatAddress, formatSubnet } from '../src/subnet.js';
 
-const read = (fields: object): string => {
+const describeConfig = (fields: object): string => {
   const config = parseNetworkConfig(JSON.stringify(fields));
   const range = `${formatAddress(config.subnetMin)} to ${formatAddress(config.subnetMax)}`;
   return `${formatSubnet(config.network)}: /${config.subnetLength} from ${range}`;
@@ -27,22 +27,22 @@ describe('parseNetworkConfig', () => {
       '10.1.0.0/16: /16 from 10.1.0.0 to 10.1.0.0',
     ],
   ])('parses %j as %s', (fields, expected) => {
-    expect(read(fields)).toBe(expected);
+    expect(describeConfig(fields)).toBe(expected);
   });
 
   it('matches field names case-insensitively, and ignores unknown fields', () => {
     const fields = { network: '10.1.0.0/16', SUBNETLEN: 25, subnetMin: null, EnableIPv6: true };
-    expect(read(fields)).toBe('10.1.0.0/16: /25 from 10.1.0.128 to 10.1.255.128');
+    expect(describeConfig(fields)).toBe('10.1.0.0/16: /25 from 10.1.0.128 to 10.1.255.128');
   });
 
   it('defaults to the vxlan backend, as current flannel does', () => {
-    const typeOf = (more: object): string =>
-      parseNetworkConfig(JSON.stringify({ Network: '10.1.0.0/16', ...more })).backendType;
-    expect([typeOf({}), typeOf({ Backend: { type: 'alloc' } }), typeOf({ Backend: {} })]).toEqual([
-      'vxlan',
-      'alloc',
-      '',
-    ]);
+    const backendTypeFor = (fields: object): string =>
+      parseNetworkConfig(JSON.stringify({ Network: '10.1.0.0/16', ...fields })).backendType;
+    expect([
+      backendTypeFor({}),
+      backendTypeFor({ Backend: { type: 'alloc' } }),
+      backendTypeFor({ Backend: {} }),
+    ]).toEqual(['vxlan', 'alloc', '']);
   });
 
   it.each([
@@ -67,13 +67,13 @@ describe('parseNetworkConfig', () => {
     [{ Backend: 'alloc' }, 'Backend is not a JSON object'],
     [{ Backend: { Type: 1 } }, 'Backend.Type is 1, but must be a string'],
   ])('rejects 10.1.0.0/16 with %j', (fields, message) => {
-    expect(() => read({ Network: '10.1.0.0/16', ...fields })).toThrow(
+    expect(() => describeConfig({ Network: '10.1.0.0/16', ...fields })).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
     );
   });
 
   it('rejects invalid JSON, and JSON that is not an object', () => {
-    expect(() => read([])).toThrow('the configuration is not a JSON object');
+    expect(() => describeConfig([])).toThrow('the configuration is not a JSON object');
     expect(() => parseNetworkConfig("{Network: '10.1.0.0/16'}")).toThrow(
       /^it is not valid JSON: .*1/,
     );

@@ -16,40 +16,40 @@ const mebibyte = 1024 * 1024;
 const client = useStore();
 
 describe('input limits of fleetctl and the API', () => {
-  let world: World;
+  let fixture: World;
   beforeEach(async () => {
-    world = await World.start(client());
+    fixture = await World.start(client());
   });
-  afterEach(() => world.close());
+  afterEach(() => fixture.close());
 
   it('rejects a unit file larger than 1 MiB in fleetctl', async () => {
-    world.write('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
+    fixture.write('a.service', '/bin/a', '# a comment\n'.repeat(100_000));
 
-    const { code, stderr } = await world.run('submit ./a.service');
+    const { code, stderr } = await fixture.run('submit ./a.service');
 
-    expect(stderr).toBe(`${world.folder}/a.service: larger than the limit of 1 MiB\n`);
+    expect(stderr).toBe(`${fixture.folder}/a.service: larger than the limit of 1 MiB\n`);
     expect(code).toBe(1);
   });
 
   it('submits nothing if fleetctl is interrupted while reading a pipe', async () => {
-    const path = join(world.folder, 'a.service');
+    const path = join(fixture.folder, 'a.service');
     execFileSync('mkfifo', [path]);
-    const interrupted = new AbortController();
+    const controller = new AbortController();
 
-    const running = world.run('submit ./a.service', { signal: interrupted.signal });
+    const running = fixture.run('submit ./a.service', { signal: controller.signal });
     // Opening a FIFO for writing blocks until fleetctl opens it for reading.
     const pipe = await open(path, 'w');
-    interrupted.abort();
+    controller.abort();
     const { code } = await running;
     await pipe.close();
 
-    expect([code, await world.textOf('a.service')]).toEqual([130, undefined]);
+    expect([code, await fixture.textOf('a.service')]).toEqual([130, undefined]);
   });
 
   it('rejects a request body larger than 1 MiB, naming the limit', async () => {
     const headers = { 'Content-Type': 'application/json', 'Content-Length': String(mebibyte + 1) };
 
-    const { status, body } = await world.api.ask('PUT', '/fleet/v1/units/a.service', {
+    const { status, body } = await fixture.api.ask('PUT', '/fleet/v1/units/a.service', {
       headers,
       body: '{',
     });
@@ -64,11 +64,11 @@ it('parses a unit with 300,000 options', () => {
 });
 
 it('allows at most 1,000 unit references in [X-Fleet]', () => {
-  const problemOf = (count: number): string | undefined =>
+  const validateConflicts = (count: number): string | undefined =>
     unitProblem('a.service', parseUnitText(`[X-Fleet]\n${'Conflicts=b.service\n'.repeat(count)}`));
 
-  expect(problemOf(1_000)).toBeUndefined();
-  expect(problemOf(1_001)).toContain('have 1001 entries, more than the limit of 1000');
+  expect(validateConflicts(1_000)).toBeUndefined();
+  expect(validateConflicts(1_001)).toContain('have 1001 entries, more than the limit of 1000');
 });
 
 it('rejects a fleetd configuration larger than 1 MiB, and a machine ID file larger than 64 KiB', () => {

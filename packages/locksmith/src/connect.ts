@@ -29,14 +29,14 @@ export function connect(options: Options, { environment, clock, stderr }: Means)
     certFile: options.get('etcd-certfile'),
     keyFile: options.get('etcd-keyfile'),
   };
-  const node = environment[dialVariable];
-  const dialMap = dialMapFrom(node);
+  const dialSetting = environment[dialVariable];
+  const dialMap = dialMapFrom(dialSetting);
   const trace = options.has('debug') ? stderr : (): undefined => undefined;
   return new EtcdClient({
     endpoints: readEndpointList(options.get('endpoint') ?? defaultEndpoints),
     timeoutMs,
     clock,
-    dialMap: (host) => dialMap(hostHere(host, homeFrom(node))),
+    dialMap: (host) => dialMap(hostHere(host, homeFrom(dialSetting))),
     username: options.get('etcd-username'),
     password: options.get('etcd-password'),
     ...readClientTls(files, environment),
@@ -49,7 +49,7 @@ export function connect(options: Options, { environment, clock, stderr }: Means)
 export function connectionProblem(error: unknown): string | undefined {
   if (error instanceof TlsFilesError) return error.message;
   if (!(error instanceof ClientError) || error.code !== 'E_NO_ENDPOINT') return undefined;
-  const tried = (error.details['tried'] ?? []) as readonly string[];
-  const reasons = tried.map((one) => `\n  ${withoutPassword(one)}`).join('');
+  const attempts = (error.details['tried'] ?? []) as readonly string[];
+  const reasons = attempts.map((attempt) => `\n  ${withoutPassword(attempt)}`).join('');
   return `client: etcd cluster is unavailable or misconfigured${reasons}`;
 }

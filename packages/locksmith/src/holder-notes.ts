@@ -18,11 +18,11 @@ export type HolderNote = {
 
 export class HolderNotes {
   readonly #keys: EtcdClient['keys'];
-  readonly #folder: string;
+  readonly #dir: string;
 
-  constructor(etcd: Pick<EtcdClient, 'keys'>, lockFolder: string) {
+  constructor(etcd: Pick<EtcdClient, 'keys'>, lockDir: string) {
     this.#keys = etcd.keys;
-    this.#folder = `${lockFolder}/holders`;
+    this.#dir = `${lockDir}/holders`;
   }
 
   /** Returns one note per ID, or undefined where there is none or the user may not read it. */
@@ -30,7 +30,7 @@ export class HolderNotes {
     ids: readonly string[],
     options: CallOptions,
   ): Promise<readonly (HolderNote | undefined)[]> {
-    const nodes = await this.#keys.get(this.#folder, { ...options, quorum: true }).then(
+    const nodes = await this.#keys.get(this.#dir, { ...options, quorum: true }).then(
       ({ node }) => node.nodes,
       (error: unknown) => {
         if (error instanceof EtcdApiError) return [];
@@ -38,8 +38,8 @@ export class HolderNotes {
       },
     );
     return ids.map((id) => {
-      const found = nodes.find(({ key }) => key === this.#keyOf(id));
-      return readNote(found?.value ?? '');
+      const noteNode = nodes.find(({ key }) => key === this.#keyOf(id));
+      return parseNote(noteNode?.value ?? '');
     });
   }
 
@@ -54,11 +54,11 @@ export class HolderNotes {
   }
 
   #keyOf(id: string): string {
-    return `${this.#folder}/${partOf(id)}`;
+    return `${this.#dir}/${partOf(id)}`;
   }
 }
 
-function readNote(text: string): HolderNote | undefined {
+function parseNote(text: string): HolderNote | undefined {
   try {
     const { since, reason, releasedBy } = JSON.parse(text) as Readonly<Record<string, unknown>>;
     const time = Date.parse(String(since));

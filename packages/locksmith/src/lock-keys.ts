@@ -1,22 +1,22 @@
 // Computes the etcd keys of each group's reboot lock and of Corral's notes next to it. No I/O.
 import { LocksmithError } from './errors.js';
 
-const home = '/coreos.com/updateengine/rebootlock';
-export const groupsFolder = `${home}/groups`;
+const lockRoot = '/coreos.com/updateengine/rebootlock';
+export const groupsFolder = `${lockRoot}/groups`;
 
 /** Returns the etcd directory of a group's lock. '' is the default group. Throws LocksmithError (E_LOCK_GROUP). */
 export function folderOf(group: string): string {
-  if (group === '') return home;
+  if (group === '') return lockRoot;
   if (group === '.' || group === '..') {
     // etcd resolves these as relative paths, which would select another group's lock.
     throw new LocksmithError('E_LOCK_GROUP', `a group cannot have the name "${group}"`);
   }
-  return `${groupsFolder}/${formEscaped(group)}`;
+  return `${groupsFolder}/${queryEscape(group)}`;
 }
 
 /** Returns the group name for a directory under `groupsDir`, or undefined if it is not validly escaped. */
-export function groupOf(folder: string): string | undefined {
-  const name = folder.slice(groupsFolder.length + 1).replaceAll('+', ' ');
+export function groupOf(dir: string): string | undefined {
+  const name = dir.slice(groupsFolder.length + 1).replaceAll('+', ' ');
   try {
     return decodeURIComponent(name);
   } catch {
@@ -27,12 +27,12 @@ export function groupOf(folder: string): string | undefined {
 /** Escapes any ID as a single key segment that is neither a relative path nor hidden from listings. */
 export function partOf(id: string): string {
   if (id === '') return '%';
-  return formEscaped(id).replace(/^[._]/, (first) => (first === '.' ? '%2E' : '%5F'));
+  return queryEscape(id).replace(/^[._]/, (first) => (first === '.' ? '%2E' : '%5F'));
 }
 
 /** Matches Go's url.QueryEscape. The client escapes the result again, so etcd stores it literally. */
-function formEscaped(text: string): string {
+function queryEscape(text: string): string {
   return encodeURIComponent(text)
-    .replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`)
+    .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
     .replaceAll('%20', '+');
 }

@@ -29,7 +29,7 @@ export const options: readonly Option[] = [
 ];
 
 /** The prefix of a program's environment variables. */
-export type Prefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
+export type VariablePrefix = 'LOCKSMITHCTL' | 'LOCKSMITHD';
 
 /** The values of the options that are set and not empty. */
 export type Options = ReadonlyMap<string, string>;
@@ -41,7 +41,7 @@ const flags = new Map(
 export function readOptions(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
-  prefix: Prefix,
+  prefix: VariablePrefix,
 ):
   | { readonly kind: 'read'; readonly options: Options; readonly rest: readonly string[] }
   | { readonly kind: 'help' }
@@ -55,32 +55,32 @@ export function readOptions(
   const values = new Map<string, string>();
   for (const option of options) {
     const { name, kind } = option;
-    const given = parsed.flags.values.get(name);
+    const flagValue = parsed.flags.values.get(name);
     if (kind !== 'switch') {
-      const value = given ?? environment[variableOf(option, prefix)] ?? '';
+      const value = flagValue ?? environment[variableName(option, prefix)] ?? '';
       if (value !== '') values.set(name, value);
       continue;
     }
-    const isOn = parseGoBoolean(given ?? 'false');
-    if (isOn === undefined) {
-      const problem = `invalid boolean value ${JSON.stringify(given)} for -${name}`;
+    const isEnabled = parseGoBoolean(flagValue ?? 'false');
+    if (isEnabled === undefined) {
+      const problem = `invalid boolean value ${JSON.stringify(flagValue)} for -${name}`;
       return { kind: 'refused', problem };
     }
-    if (isOn) values.set(name, 'true');
+    if (isEnabled) values.set(name, 'true');
   }
   return { kind: 'read', options: values, rest: parsed.flags.rest };
 }
 
 /** Returns one help row per option: the flag, and its description with its environment variable. */
-export function optionRows(prefix: Prefix): readonly (readonly [string, string])[] {
+export function optionRows(prefix: VariablePrefix): readonly (readonly [string, string])[] {
   return options.map((option) => {
     const { name, kind, usage } = option;
-    const variable = kind === 'switch' ? '' : ` [${variableOf(option, prefix)}]`;
+    const variable = kind === 'switch' ? '' : ` [${variableName(option, prefix)}]`;
     return [`-${name}${kind === 'switch' ? '' : ' TEXT'}`, `${usage}${variable}`];
   });
 }
 
 /** Returns an option's environment variable. Switches are not read from the environment. */
-function variableOf({ name }: Option, prefix: Prefix): string {
+function variableName({ name }: Option, prefix: VariablePrefix): string {
   return `${prefix}_${name.toUpperCase().replaceAll('-', '_')}`;
 }

@@ -40,10 +40,10 @@ export type LockStatus = {
 
 export type Locked =
   /** `taken` means newly acquired. `held` means that the machine already held the lock. */
-  { readonly kind: 'taken' | 'held' } | Full;
+  { readonly kind: 'taken' | 'held' } | LockFull;
 
 /** No slot was free as of `etcdIndex`. */
-export type Full = {
+export type LockFull = {
   readonly kind: 'full';
   readonly available: number;
   readonly etcdIndex: number;
@@ -51,7 +51,7 @@ export type Full = {
 
 export type LockOptions = CallOptions & Pick<HolderNote, 'releasedBy'>;
 
-type Found = {
+type LockSnapshot = {
   readonly found: Semaphore;
   /** The key's modified index, or undefined if the lock does not exist yet. */
   readonly index: number | undefined;
@@ -60,13 +60,13 @@ type Found = {
   readonly text: string;
 };
 
-type Updated = {
+type UpdateResult = {
   readonly kind: 'written' | 'unchanged' | 'refused';
   readonly before: Semaphore;
   readonly etcdIndex: number;
 };
 
-const triesMax = 20;
+const attemptsMax = 20;
 
 export class RebootLock {
   readonly #etcd: RebootLockOptions['etcd'];
@@ -77,10 +77,10 @@ export class RebootLock {
 
   /** Throws LocksmithError (E_LOCK_GROUP) for an invalid group name. */
   constructor({ etcd, group = '', clock, prng }: RebootLockOptions) {
-    const folder = folderOf(group);
+    const dir = folderOf(group);
     this.#etcd = etcd;
-    this.#key = `${folder}/semaphore`;
-    this.#notes = new HolderNotes(etcd, folder);
+    this.#key = `${dir}/semaphore`;
+    this.#notes = new HolderNotes(etcd, dir);
     this.#clock = clock;
     this.#prng = prng;
   }
@@ -90,14 +90,14 @@ export class RebootLock {
    * not a semaphore.
    */
   async status(options: CallOptions = {}): Promise<LockStatus> {
-    const { found, text } = await this.#read(options);
-    const ids = found.holders ?? [];
+    const { found: current, text } = await this.#read(options);
+    const ids = current.holders ?? [];
     const notes = ids.length === 0 ? [] : await this.#notes.read(ids, options);
     return {
-      available: found.semaphore,
-      max: found.max,
+      available: current.semaphore,
+      max: current.max,
       holders: ids.map((id, i) => ({ id, note: notes[i] })),
-      problem: addsUp(found) ? undefined : this.#cure(found, text),
+      problem: addsUp(current) ? undefined : this.#describeInconsistency(current, text),
     };
   }
 
@@ -108,11 +108,11 @@ export class RebootLock {
    * reads and retry delays, because an aborted write would have an unknown outcome.
    */
   async lock(id: string, reason: string, options: LockOptions = {}): Promise<Locked> {
-    const { releasedBy, ...call } = options;
-    const { kind, before, etcdIndex } = await this.#update((now) => {
-      if (holds(now, id)) return now;
-      return now.semaphore <= 0 ? undefined : withHolder(now, id);
-    }, call);
+    const { releasedBy, ...callOptions } = options;
+    const { kind, before, etcdIndex } = await this.#update((current) => {
+      if (holds(current, id)) return current;
+      return current.semaphore <= 0 ? undefined : withHolder(current, id);
+    }, callOptions);
     if (kind === 'refused') return { kind: 'full', available: before.semaphore, etcdIndex };
     const isHeld = kind === 'unchanged';
     if (isHeld && releasedBy === undefined) return { kind: 'held' };
@@ -122,14 +122,17 @@ export class RebootLock {
   }
 
   /** Resolves when the lock has changed since it was found full, or when the signal aborts. */
-  async changed({ etcdIndex }: Full, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+  async changed(
+    { etcdIndex }: LockFull,
+    { signal }: { readonly signal: AbortSignal },
+  ): Promise<void> {
     await this.#etcd.watch(this.#key, { waitIndex: etcdIndex + 1, signal }).next();
   }
 
   /** Returns false if the machine did not hold the lock. */
   async unlock(id: string, options: CallOptions = {}): Promise<boolean> {
     const { kind } = await this.#update(
-      (now) => (holds(now, id) ? withoutHolder(now, id) : now),
+      (current) => (holds(current, id) ? withoutHolder(current, id) : current),
       options,
     );
     if (kind === 'written') await this.#notes.remove(id);
@@ -139,7 +142,7 @@ export class RebootLock {
   /** Resolves to the previous maximum. */
   async setMax(max: number, options: CallOptions = {}): Promise<number> {
     const { before } = await this.#update(
-      (now) => (now.max === max ? now : withMax(now, max)),
+      (current) => (current.max === max ? current : withMax(current, max)),
       options,
     );
     return before.max;
@@ -150,61 +153,63 @@ export class RebootLock {
    * argument if there is nothing to do, or undefined to reject the update.
    */
   async #update(
-    change: (now: Semaphore) => Semaphore | undefined,
+    change: (current: Semaphore) => Semaphore | undefined,
     options: CallOptions,
-  ): Promise<Updated> {
-    const pauses = backoff({ firstMs: 4, maxMs: 500, jitter: 1, prng: this.#prng });
-    let unsure: Updated | undefined;
-    for (let tries = 0; tries < triesMax; tries += 1) {
+  ): Promise<UpdateResult> {
+    const retryDelays = backoff({ firstMs: 4, maxMs: 500, jitter: 1, prng: this.#prng });
+    let unconfirmed: UpdateResult | undefined;
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const { found: before, index, etcdIndex, text } = await this.#read(options);
-      if (!addsUp(before)) throw new LocksmithError('E_LOCK_VALUE', this.#cure(before, text));
+      if (!addsUp(before))
+        throw new LocksmithError('E_LOCK_VALUE', this.#describeInconsistency(before, text));
       const after = change(before);
       if (after === undefined) return { kind: 'refused', before, etcdIndex };
       // If an earlier attempt had an unknown outcome, it may have made this change.
-      if (after === before) return unsure ?? { kind: 'unchanged', before, etcdIndex };
+      if (after === before) return unconfirmed ?? { kind: 'unchanged', before, etcdIndex };
       try {
         const condition = index === undefined ? { prevExist: false } : { prevIndex: index };
         await this.#etcd.keys.set(this.#key, semaphoreForm(after), condition);
         return { kind: 'written', before, etcdIndex };
       } catch (error) {
-        if (isUnknownOutcome(error)) unsure = { kind: 'written', before, etcdIndex };
+        if (isUnknownOutcome(error)) unconfirmed = { kind: 'written', before, etcdIndex };
         else if (!isUnmetCondition(error)) throw error;
       }
-      await this.#clock.sleep(pauses.next(), { signal: options.signal });
+      await this.#clock.sleep(retryDelays.next(), { signal: options.signal });
     }
-    const message = `other clients changed the lock during each of ${triesMax} attempts. Try again`;
+    const message = `other clients changed the lock during each of ${attemptsMax} attempts. Try again`;
     throw new LocksmithError('E_LOCK_RACES', message);
   }
 
-  async #read(options: CallOptions): Promise<Found> {
-    const answer = await this.#etcd.keys
+  async #read(options: CallOptions): Promise<LockSnapshot> {
+    const response = await this.#etcd.keys
       .get(this.#key, { ...options, quorum: true })
       .catch((error: unknown) => {
         if (isEtcdError(error, 100)) return undefined;
         throw error;
       });
-    if (answer === undefined) return { found: unused, index: undefined, etcdIndex: 0, text: '' };
-    const { etcdIndex } = answer;
-    const { value = '', dir, modifiedIndex } = answer.node;
-    const found = readSemaphore(value);
-    if (found !== undefined) return { found, index: modifiedIndex, etcdIndex, text: value };
-    const shown = dir ? 'a directory' : JSON.stringify(value.slice(0, 100));
-    const remove = `etcdctl rm ${dir ? '--recursive ' : ''}${shellWord(this.#key)}`;
+    if (response === undefined) return { found: unused, index: undefined, etcdIndex: 0, text: '' };
+    const { etcdIndex } = response;
+    const { value = '', dir, modifiedIndex } = response.node;
+    const current = readSemaphore(value);
+    if (current !== undefined)
+      return { found: current, index: modifiedIndex, etcdIndex, text: value };
+    const description = dir ? 'a directory' : JSON.stringify(value.slice(0, 100));
+    const removeCommand = `etcdctl rm ${dir ? '--recursive ' : ''}${shellWord(this.#key)}`;
     throw new LocksmithError(
       'E_LOCK_VALUE',
-      `The value of the lock key is not a semaphore: ${shown}. ` +
-        `If no machine is rebooting, remove it, and the next client creates a new lock: ${remove}`,
+      `The value of the lock key is not a semaphore: ${description}. ` +
+        `If no machine is rebooting, remove it, and the next client creates a new lock: ${removeCommand}`,
     );
   }
 
-  #cure(found: Semaphore, text: string): string {
-    const { semaphore, max, holders } = found;
+  #describeInconsistency(current: Semaphore, text: string): string {
+    const { semaphore, max, holders } = current;
     const count = holders?.length ?? 0;
-    const right = semaphoreForm({ ...found, semaphore: max - count });
-    const words = ['--swap-with-value', text, this.#key, right];
+    const repaired = semaphoreForm({ ...current, semaphore: max - count });
+    const args = ['--swap-with-value', text, this.#key, repaired];
     return (
       `The lock is inconsistent: ${semaphore} free and ${count} held do not add up to ${max}. ` +
-      `If the list of holders is correct, fix it with: etcdctl set ${words.map(shellWord).join(' ')}`
+      `If the list of holders is correct, fix it with: etcdctl set ${args.map(shellWord).join(' ')}`
     );
   }
 }

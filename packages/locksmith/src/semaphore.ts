@@ -14,14 +14,15 @@ export const unused: Semaphore = { semaphore: 1, max: 1, holders: null };
 
 /** Returns undefined if `text` is not a semaphore. As in Go, missing fields default to 0 or null. */
 export function readSemaphore(text: string): Semaphore | undefined {
-  const json = parsed(text);
+  const json = tryParseJson(text);
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return undefined;
   const fields = json as Readonly<Record<string, unknown>>;
   const semaphore = fields['semaphore'] ?? 0;
   const max = fields['max'] ?? 0;
   const holders = fields['holders'] ?? null;
-  const isRight = isWhole(semaphore) && isWhole(max) && (holders === null || isTexts(holders));
-  return isRight ? { semaphore, max, holders } : undefined;
+  const isValid =
+    isInteger(semaphore) && isInteger(max) && (holders === null || isStringArray(holders));
+  return isValid ? { semaphore, max, holders } : undefined;
 }
 
 export function semaphoreForm({ semaphore, max, holders }: Semaphore): string {
@@ -33,18 +34,18 @@ export function holds({ holders }: Semaphore, id: string): boolean {
 }
 
 export function withHolder({ semaphore, max, holders }: Semaphore, id: string): Semaphore {
-  return { semaphore: semaphore - 1, max, holders: sorted([...(holders ?? []), id]) };
+  return { semaphore: semaphore - 1, max, holders: sortBytewise([...(holders ?? []), id]) };
 }
 
 export function withoutHolder({ semaphore, max, holders }: Semaphore, id: string): Semaphore {
-  const left = [...(holders ?? [])];
-  left.splice(left.indexOf(id), 1);
-  return { semaphore: semaphore + 1, max, holders: sorted(left) };
+  const remaining = [...(holders ?? [])];
+  remaining.splice(remaining.indexOf(id), 1);
+  return { semaphore: semaphore + 1, max, holders: sortBytewise(remaining) };
 }
 
 /** Keeps all current holders, even if there are more than the new maximum. */
-export function withMax({ semaphore, max, holders }: Semaphore, wanted: number): Semaphore {
-  return { semaphore: semaphore + wanted - max, max: wanted, holders };
+export function withMax({ semaphore, max, holders }: Semaphore, newMax: number): Semaphore {
+  return { semaphore: semaphore + newMax - max, max: newMax, holders };
 }
 
 /** Whether the free slots and the holders add up to the maximum. */
@@ -52,11 +53,11 @@ export function addsUp({ semaphore, max, holders }: Semaphore): boolean {
   return semaphore + (holders?.length ?? 0) === max;
 }
 
-function sorted(ids: readonly string[]): readonly string[] {
+function sortBytewise(ids: readonly string[]): readonly string[] {
   return [...ids].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -64,10 +65,10 @@ function parsed(text: string): unknown {
   }
 }
 
-function isWhole(value: unknown): value is number {
+function isInteger(value: unknown): value is number {
   return Number.isSafeInteger(value);
 }
 
-function isTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string');
+function isStringArray(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }

@@ -51,33 +51,33 @@ NEW_SIZE=${newSize}
 
 /** Missing fields get their values from `idleUpdate`. Throws LocksmithError (E_UPDATE_STATUS). */
 export function readUpdateStatus(text: string): UpdateStatus {
-  const lines = new Map(
+  const fields = new Map(
     text.split('\n').map((line) => {
-      const end = line.indexOf('=');
+      const separator = line.indexOf('=');
       // trim() also removes the byte order mark that some editors put at the start of a file.
-      return [line.slice(0, end).trim(), line.slice(end + 1).trim()] as const;
+      return [line.slice(0, separator).trim(), line.slice(separator + 1).trim()] as const;
     }),
   );
-  const amount = (name: string): number => {
-    const value = lines.get(name) ?? '0';
+  const readNumber = (name: string): number => {
+    const value = fields.get(name) ?? '0';
     if (/^\d+(\.\d+)?$/.test(value)) return Number(value);
-    throw unreadable(name, value, 'a number');
+    throw invalidFieldError(name, value, 'a number');
   };
-  const operation = lines.get('CURRENT_OP') ?? idleUpdate.operation;
-  const known = updateOperations.find((one) => one === operation);
-  if (known === undefined) {
-    throw unreadable('CURRENT_OP', operation, `one of ${updateOperations.join(', ')}`);
+  const operation = fields.get('CURRENT_OP') ?? idleUpdate.operation;
+  const knownOperation = updateOperations.find((candidate) => candidate === operation);
+  if (knownOperation === undefined) {
+    throw invalidFieldError('CURRENT_OP', operation, `one of ${updateOperations.join(', ')}`);
   }
   return {
-    operation: known,
-    checkedAt: amount('LAST_CHECKED_TIME') * 1_000,
-    progress: amount('PROGRESS'),
-    newVersion: lines.get('NEW_VERSION') ?? '',
-    newSize: amount('NEW_SIZE'),
+    operation: knownOperation,
+    checkedAt: readNumber('LAST_CHECKED_TIME') * 1_000,
+    progress: readNumber('PROGRESS'),
+    newVersion: fields.get('NEW_VERSION') ?? '',
+    newSize: readNumber('NEW_SIZE'),
   };
 }
 
-function unreadable(name: string, value: string, wanted: string): LocksmithError {
-  const message = `the update status has ${name}=${JSON.stringify(value)}, which is not ${wanted}`;
+function invalidFieldError(name: string, value: string, expected: string): LocksmithError {
+  const message = `the update status has ${name}=${JSON.stringify(value)}, which is not ${expected}`;
   return new LocksmithError('E_UPDATE_STATUS', message);
 }

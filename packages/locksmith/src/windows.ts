@@ -27,17 +27,17 @@ export function parseWindow(start: string, length: string): RebootWindow | undef
   if (start === '' && length === '') return undefined;
   if (start === '' || length === '') {
     const names = '$REBOOT_WINDOW_START and $REBOOT_WINDOW_LENGTH';
-    throw refused(`Either both or neither ${names} must be set`);
+    throw windowError(`Either both or neither ${names} must be set`);
   }
-  const begin = parseStart(start);
+  const startTime = parseStart(start);
   const lengthMs = parseGoDuration(length);
   if (lengthMs === undefined) {
-    throw unreadable(`unable to parse duration: invalid duration ${JSON.stringify(length)}`);
+    throw parseError(`unable to parse duration: invalid duration ${JSON.stringify(length)}`);
   }
-  if (lengthMs < 0) throw unreadable('duration cannot be negative');
-  const periodMs = begin.weekday === undefined ? dayMs : 7 * dayMs;
-  if (lengthMs >= periodMs) throw unreadable('duration cannot exceed period');
-  return { ...begin, lengthMs };
+  if (lengthMs < 0) throw parseError('duration cannot be negative');
+  const periodMs = startTime.weekday === undefined ? dayMs : 7 * dayMs;
+  if (lengthMs >= periodMs) throw parseError('duration cannot exceed period');
+  return { ...startTime, lengthMs };
 }
 
 /**
@@ -52,37 +52,37 @@ export function currentOrNext(window: RebootWindow, clock: Pick<Clock, 'wallTime
   const [year, month, date] = [today.getFullYear(), today.getMonth(), today.getDate()];
   // Start a week back, because a window that opened then may still be open.
   for (let day = date - 7; ; day += 1) {
-    const begin = new Date(year, month, day, hour, minute);
-    const end = begin.getTime() + lengthMs;
-    const isOnDay = weekday === undefined || begin.getDay() === weekday;
-    if (isOnDay && end >= now) return { begin: begin.getTime(), end };
+    const start = new Date(year, month, day, hour, minute);
+    const end = start.getTime() + lengthMs;
+    const isOnDay = weekday === undefined || start.getDay() === weekday;
+    if (isOnDay && end >= now) return { begin: start.getTime(), end };
   }
 }
 
 function parseStart(text: string): Omit<RebootWindow, 'lengthMs'> {
   const fields = text.split(/\s+/).filter((field) => field !== '');
   const [time = '', day] = [...fields].reverse();
-  if (fields.length < 1 || fields.length > 2) throw badStart('wrong number of fields');
+  if (fields.length < 1 || fields.length > 2) throw invalidStartError('wrong number of fields');
   const weekday = day === undefined ? undefined : weekdays.indexOf(day.toLowerCase());
-  if (weekday === -1) throw badStart(`invalid day of week ${JSON.stringify(day)}`);
-  const badTime = (why: string): LocksmithError =>
-    badStart(`invalid time of day ${JSON.stringify(time)}: ${why}`);
+  if (weekday === -1) throw invalidStartError(`invalid day of week ${JSON.stringify(day)}`);
+  const invalidTimeError = (reason: string): LocksmithError =>
+    invalidStartError(`invalid time of day ${JSON.stringify(time)}: ${reason}`);
   const parts = /^(-?\d+):(-?\d+)$/.exec(time);
-  if (parts === null) throw badTime('write it as 14:00');
+  if (parts === null) throw invalidTimeError('write it as 14:00');
   const [hour, minute] = [Number(parts[1]), Number(parts[2])];
-  if (hour < 0 || hour > 23) throw badTime('hour must be >= 0 and <= 23');
-  if (minute < 0 || minute > 59) throw badTime('minute must be >= 0 and <= 59');
+  if (hour < 0 || hour > 23) throw invalidTimeError('hour must be >= 0 and <= 23');
+  if (minute < 0 || minute > 59) throw invalidTimeError('minute must be >= 0 and <= 59');
   return { weekday, hour, minute };
 }
 
-function badStart(why: string): LocksmithError {
-  return unreadable(`unable to parse start: ${why}`);
+function invalidStartError(reason: string): LocksmithError {
+  return parseError(`unable to parse start: ${reason}`);
 }
 
-function unreadable(why: string): LocksmithError {
-  return refused(`Error parsing reboot window: ${why}`);
+function parseError(reason: string): LocksmithError {
+  return windowError(`Error parsing reboot window: ${reason}`);
 }
 
-function refused(message: string): LocksmithError {
+function windowError(message: string): LocksmithError {
   return new LocksmithError('E_REBOOT_WINDOW', message);
 }

@@ -11,15 +11,15 @@ import { locksmithctl } from './support/locksmithctl.js';
 import type { Ran } from './support/locksmithctl.js';
 import { home, key, useStore } from './support/store.js';
 
-const store = useStore();
+const cluster = useStore();
 
-function run(line: string, io: Partial<Io> = {}): Promise<Ran> {
-  const environment = { LOCKSMITHCTL_ENDPOINT: store().urls.join(','), ...io.environment };
-  return locksmithctl(line === '' ? [] : line.split(' '), { ...io, environment });
+function run(commandLine: string, io: Partial<Io> = {}): Promise<Ran> {
+  const environment = { LOCKSMITHCTL_ENDPOINT: cluster().urls.join(','), ...io.environment };
+  return locksmithctl(commandLine === '' ? [] : commandLine.split(' '), { ...io, environment });
 }
 
 /** Returns a clock that is `minutes` ahead, so that a lock appears to have been held that long. */
-function later(minutes: number): Partial<Io> {
+function withClockAdvancedBy(minutes: number): Partial<Io> {
   const wallTime = (): number => systemClock.wallTime() + minutes * 60_000;
   return { clock: { ...systemClock, wallTime } };
 }
@@ -41,8 +41,8 @@ describe('locksmithctl command line', () => {
     ['--version status', 0, 'locksmithctl version 0.6.2\n', ''],
     ['x', 2, 'locksmithctl: unknown subcommand: "x"\nRun \'locksmithctl help\' for usage.\n', ''],
     ['help x', 1, 'Unrecognized command: x\n', ''],
-  ])('prints the expected output for "%s"', async (line, code, stdout, stderr) => {
-    expect(await run(line)).toEqual({ code, stdout, stderr, programs: [] });
+  ])('prints the expected output for "%s"', async (commandLine, code, stdout, stderr) => {
+    expect(await run(commandLine)).toEqual({ code, stdout, stderr, programs: [] });
   });
 
   it.each([
@@ -53,30 +53,36 @@ describe('locksmithctl command line', () => {
     ['-debug=maybe status', 'invalid boolean value "maybe" for -debug\n'],
     ['lock m1 m2', 'lock got unexpected arguments: m2\nNAME:\n\tlock'],
     ['reboot m1', 'reboot got unexpected arguments: m1\nNAME:\n\treboot'],
-  ])('rejects "%s" with the usage text, and changes nothing', async (line, beginning) => {
-    const ran = await run(line);
+  ])('rejects "%s" with the usage text, and changes nothing', async (commandLine, stderrPrefix) => {
+    const result = await run(commandLine);
 
-    expect(ran).toMatchObject({ code: 2, stdout: '', programs: [] });
-    expect(ran.stderr.slice(0, beginning.length)).toBe(beginning);
-    await expect(store().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
+    expect(result).toMatchObject({ code: 2, stdout: '', programs: [] });
+    expect(result.stderr.slice(0, stderrPrefix.length)).toBe(stderrPrefix);
+    await expect(cluster().client.keys.get(home)).rejects.toMatchObject({ errorCode: 100 });
   });
 
-  it.each(['', 'help', '-h', '--help'])('lists all commands and options for "%s"', async (line) => {
-    const { code, stdout } = await run(line);
+  it.each(['', 'help', '-h', '--help'])(
+    'lists all commands and options for "%s"',
+    async (commandLine) => {
+      const { code, stdout } = await run(commandLine);
 
-    expect(code).toBe(0);
-    const parts = ['NAME', 'USAGE', 'VERSION', 'COMMANDS', 'GLOBAL OPTIONS'];
-    expect(stdout.match(/^[A-Z ]+(?=:$)/gm)).toEqual(parts);
-    expect(stdout).toMatch(/^\tset-max +Set how many/m);
-    expect(stdout).toMatch(/^\t-etcd-cafile TEXT +.* \[LOCKSMITHCTL_ETCD_CAFILE\]$/m);
-  });
+      expect(code).toBe(0);
+      const sections = ['NAME', 'USAGE', 'VERSION', 'COMMANDS', 'GLOBAL OPTIONS'];
+      expect(stdout.match(/^[A-Z ]+(?=:$)/gm)).toEqual(sections);
+      expect(stdout).toMatch(/^\tset-max +Set how many/m);
+      expect(stdout).toMatch(/^\t-etcd-cafile TEXT +.* \[LOCKSMITHCTL_ETCD_CAFILE\]$/m);
+    },
+  );
 
-  it.each(['help lock', 'lock --help'])('prints the command’s help for "%s"', async (line) => {
-    const { code, stdout } = await run(line);
+  it.each(['help lock', 'lock --help'])(
+    'prints the command’s help for "%s"',
+    async (commandLine) => {
+      const { code, stdout } = await run(commandLine);
 
-    expect(code).toBe(0);
-    expect(stdout).toContain('USAGE:\n\tlocksmithctl [global options] lock [MACHINE-ID]\n');
-  });
+      expect(code).toBe(0);
+      expect(stdout).toContain('USAGE:\n\tlocksmithctl [global options] lock [MACHINE-ID]\n');
+    },
+  );
 });
 
 describe('lock, unlock and status', () => {
@@ -100,16 +106,16 @@ describe('lock, unlock and status', () => {
     });
     expect(await run('unlock')).toMatchObject({ code: 0, stderr: '' });
     expect(await run('unlock m1')).toMatchObject({ code: 0, stderr: '' });
-    expect(await store().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
+    expect(await cluster().value(key)).toBe('{"semaphore":2,"max":2,"holders":[]}');
   });
 
   it('suggests the unlock command for a lock that has been held for a long time', async () => {
     await run('-group web lock m1');
 
-    expect((await run('-group web status', later(29))).stderr).toBe(
+    expect((await run('-group web status', withClockAdvancedBy(29))).stderr).toBe(
       'm1 has held the lock for 29 min: locksmithctl lock\n',
     );
-    expect((await run('-group web status', later(180))).stderr).toBe(
+    expect((await run('-group web status', withClockAdvancedBy(180))).stderr).toBe(
       'm1 has held the lock for 3 h: locksmithctl lock. ' +
         'If it does not come back: locksmithctl -group web unlock m1\n',
     );
@@ -118,13 +124,13 @@ describe('lock, unlock and status', () => {
   it('requires a machine ID', async () => {
     const machineId = (): undefined => undefined;
 
-    for (const line of ['lock', 'unlock', 'reboot']) {
-      expect(await run(line, { machineId })).toMatchObject({
+    for (const commandLine of ['lock', 'unlock', 'reboot']) {
+      expect(await run(commandLine, { machineId })).toMatchObject({
         code: 1,
         stderr: 'Cannot read machine-id\n',
       });
     }
-    const environment = { LOCKSMITHCTL_ENDPOINT: store().urls[0] };
+    const environment = { LOCKSMITHCTL_ENDPOINT: cluster().urls[0] };
     expect(await locksmithctl(['lock', ''], { environment })).toMatchObject({
       code: 1,
       stderr: 'The machine-id is empty\n',
@@ -133,10 +139,10 @@ describe('lock, unlock and status', () => {
 
   it.each(['status', 'lock', 'unlock', 'set-max 2', 'reboot'])(
     'fails "%s" with an explanation if the lock’s value is not a semaphore',
-    async (line) => {
-      await store().client.keys.set(key, 'hello');
+    async (commandLine) => {
+      await cluster().client.keys.set(key, 'hello');
 
-      expect(await run(line)).toEqual({
+      expect(await run(commandLine)).toEqual({
         code: 1,
         stdout: '',
         stderr:
@@ -148,20 +154,22 @@ describe('lock, unlock and status', () => {
   );
 
   it('prints an inconsistent lock and exits with 1', async () => {
-    await store().client.keys.set(key, '{"semaphore":1,"max":1,"holders":["m1"]}');
+    await cluster().client.keys.set(key, '{"semaphore":1,"max":1,"holders":["m1"]}');
 
-    const ran = await run('status');
+    const result = await run('status');
 
-    expect([ran.code, ran.stdout]).toEqual([1, 'Available: 1\nMax: 1\n\nMACHINE ID\nm1\n']);
-    expect(ran.stderr).toContain('The lock is inconsistent: 1 free and 1 held do not add up to 1.');
+    expect([result.code, result.stdout]).toEqual([1, 'Available: 1\nMax: 1\n\nMACHINE ID\nm1\n']);
+    expect(result.stderr).toContain(
+      'The lock is inconsistent: 1 free and 1 held do not add up to 1.',
+    );
   });
 });
 
 describe('reboot', () => {
   it('acquires the lock and reboots', async () => {
-    const ran = await run('reboot');
+    const result = await run('reboot');
 
-    expect(ran).toEqual({ code: 0, stdout: '', stderr: '', programs: ['systemctl reboot'] });
+    expect(result).toEqual({ code: 0, stdout: '', stderr: '', programs: ['systemctl reboot'] });
     expect((await run('status')).stderr).toBe(
       'own has held the lock for 0 min: locksmithctl reboot\n',
     );
@@ -192,35 +200,35 @@ describe('reboot', () => {
       () => Promise.reject(new Error('cannot run systemctl')),
       'cannot run systemctl',
     ],
-  ])('releases the lock if systemctl %s', async (_how, runProgram, why) => {
+  ])('releases the lock if systemctl %s', async (_scenario, runProgram, reason) => {
     expect(await run('reboot', { runProgram })).toMatchObject({
       code: 1,
-      stderr: `Error rebooting: ${why}\nThe lock was released.\n`,
+      stderr: `Error rebooting: ${reason}\nThe lock was released.\n`,
     });
-    expect(await store().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    expect(await cluster().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('keeps a previously held lock if the reboot fails', async () => {
     await run('lock');
 
-    const ran = await run('reboot', { runProgram: () => Promise.resolve(1) });
+    const result = await run('reboot', { runProgram: () => Promise.resolve(1) });
 
-    expect(ran.stderr).toBe(
+    expect(result.stderr).toBe(
       'own already holds the lock.\nError rebooting: systemctl reboot exited with 1\n',
     );
-    expect(await store().value(key)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
+    expect(await cluster().value(key)).toBe('{"semaphore":0,"max":1,"holders":["own"]}');
   });
 });
 
 describe('send-need-reboot', () => {
   it('writes the update status file without contacting etcd', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    const statusFile = join(folder, 'update-engine/status');
+    const dir = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const statusFile = join(dir, 'update-engine/status');
 
-    const ran = await locksmithctl(['send-need-reboot'], { statusFile });
+    const result = await locksmithctl(['send-need-reboot'], { statusFile });
 
-    expect(ran).toEqual({ code: 0, stdout: '', stderr: '', programs: [] });
+    expect(result).toEqual({ code: 0, stdout: '', stderr: '', programs: [] });
     expect(readFileSync(statusFile, 'utf8')).toContain(
       '\nCURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\n',
     );
@@ -235,39 +243,39 @@ describe('send-need-reboot', () => {
 
 describe('options', () => {
   it('prefers flags over environment variables, and accepts several endpoints', async () => {
-    const [url = ''] = store().urls;
+    const [url = ''] = cluster().urls;
     const environment = { LOCKSMITHCTL_ENDPOINT: 'http://[bad', LOCKSMITHCTL_GROUP: 'a' };
-    const down = await refusingUrl();
-    const given = ['-endpoint', down, '--endpoint', url.replace('http://', '')];
+    const deadUrl = await refusingUrl();
+    const endpointArgs = ['-endpoint', deadUrl, '--endpoint', url.replace('http://', '')];
 
-    await locksmithctl([...given, 'lock', 'm1'], { environment });
-    await locksmithctl([...given, '-group=b', 'lock', 'm2'], { environment });
+    await locksmithctl([...endpointArgs, 'lock', 'm1'], { environment });
+    await locksmithctl([...endpointArgs, '-group=b', 'lock', 'm2'], { environment });
 
-    expect(await store().value(`${home}/groups/a/semaphore`)).toContain('["m1"]');
-    expect(await store().value(`${home}/groups/b/semaphore`)).toContain('["m2"]');
+    expect(await cluster().value(`${home}/groups/a/semaphore`)).toContain('["m1"]');
+    expect(await cluster().value(`${home}/groups/b/semaphore`)).toContain('["m2"]');
   });
 
   it('prints each request with -debug', async () => {
     const { stderr } = await run('-debug status');
 
-    expect(stderr).toBe(`GET ${store().urls[0]}/v2/keys${key}?quorum=true\n`);
+    expect(stderr).toBe(`GET ${cluster().urls[0]}/v2/keys${key}?quorum=true\n`);
   });
 
   it('authenticates with -etcd-username and -etcd-password', async () => {
-    await store().client.auth.setPassword('root', 'secret');
-    await store().client.auth.enable();
+    await cluster().client.auth.setPassword('root', 'secret');
+    await cluster().client.auth.enable();
     const credentials = { username: 'root', password: 'secret' };
-    const root = new EtcdClient({ endpoints: store().urls, ...credentials });
+    const root = new EtcdClient({ endpoints: cluster().urls, ...credentials });
     onTestFinished(async () => {
       await root.auth.disable();
       root.close();
     });
 
-    const ran = (password: string): Promise<Ran> =>
+    const lockAsRoot = (password: string): Promise<Ran> =>
       run('-etcd-username root lock', { environment: { LOCKSMITHCTL_ETCD_PASSWORD: password } });
 
-    expect((await ran('wrong')).stderr).toMatch(/^Error locking: /);
-    expect(await ran('secret')).toMatchObject({ code: 0, stderr: '' });
+    expect((await lockAsRoot('wrong')).stderr).toMatch(/^Error locking: /);
+    expect(await lockAsRoot('secret')).toMatchObject({ code: 0, stderr: '' });
   });
 });
 
@@ -277,19 +285,19 @@ describe('connection errors', () => {
     // Speed up the clock, so that the request times out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
 
-    const ran = await locksmithctl(['-endpoint', url, 'status'], { clock });
+    const result = await locksmithctl(['-endpoint', url, 'status'], { clock });
 
-    expect(ran).toMatchObject({ code: 1, stdout: '' });
-    expect(ran.stderr).toBe(
+    expect(result).toMatchObject({ code: 1, stdout: '' });
+    expect(result.stderr).toBe(
       'Error initializing etcd client: client: etcd cluster is unavailable or misconfigured\n' +
         `  ${url} (connect ECONNREFUSED ${url.replace('http://', '')})\n`,
     );
   });
 
   it('names an unusable CA file', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    const file = join(folder, 'ca.pem');
+    const dir = mkdtempSync(join(tmpdir(), 'corral-locksmithctl-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const file = join(dir, 'ca.pem');
     writeFileSync(file, 'no certificate');
 
     expect(await run(`-etcd-cafile ${file} status`)).toMatchObject({
@@ -299,16 +307,16 @@ describe('connection errors', () => {
   });
 
   it('exits with 130 on Ctrl-C', async () => {
-    const interrupted = new AbortController();
+    const interruptController = new AbortController();
     const clock = new ManualClock();
     const url = await refusingUrl();
 
-    const running = locksmithctl(['-endpoint', url, 'status'], {
+    const resultPromise = locksmithctl(['-endpoint', url, 'status'], {
       clock,
-      signal: interrupted.signal,
+      signal: interruptController.signal,
     });
-    interrupted.abort();
+    interruptController.abort();
 
-    expect(await running).toMatchObject({ code: 130, stdout: '', stderr: '' });
+    expect(await resultPromise).toMatchObject({ code: 130, stdout: '', stderr: '' });
   });
 });

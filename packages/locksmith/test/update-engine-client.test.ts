@@ -7,19 +7,19 @@ import { idleUpdate, updateStatusForm } from '@corral/locksmith';
 import { saveStatus } from '../src/status-file.js';
 import { runUpdateEngineClient } from '../src/update-engine-client/run.js';
 
-let folder: string;
+let dir: string;
 let statusFile: string;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'corral-update-'));
-  statusFile = join(folder, 'status');
+  dir = mkdtempSync(join(tmpdir(), 'corral-update-'));
+  statusFile = join(dir, 'status');
 });
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
 
-function run(...words: readonly string[]): readonly [code: number, stdout: string, stderr: string] {
+function run(...args: readonly string[]): readonly [code: number, stdout: string, stderr: string] {
   let stdout = '';
   let stderr = '';
-  const code = runUpdateEngineClient(words, {
+  const code = runUpdateEngineClient(args, {
     stdout: (text) => void (stdout += text),
     stderr: (text) => void (stderr += text),
     statusFile,
@@ -49,8 +49,8 @@ it.each([
   [['-bogus'], 2, /^flag provided but not defined: -bogus\nUsage/],
   [['-status', 'now'], 2, /^update_engine_client got unexpected arguments: now\nUsage/],
   [[], 0, /^No flags specified\. Exiting\.\n/],
-])('handles %j with exit code %d', (words, code, stderr) => {
-  expect(run(...words)).toEqual([code, '', expect.stringMatching(stderr)]);
+])('handles %j with exit code %d', (args, code, stderr) => {
+  expect(run(...args)).toEqual([code, '', expect.stringMatching(stderr)]);
 });
 
 it('rejects a status file larger than 64 KiB', () => {

@@ -9,7 +9,7 @@ beforeEach(() => {
 });
 
 /** Returns the current or next period at `now`. Both are in UTC. */
-function periodAt(now: string, start: string, length: string): string {
+function formatPeriod(now: string, start: string, length: string): string {
   const window = parseWindow(start, length);
   if (window === undefined) throw new Error('no window');
   const clock = new ManualClock({ wallTime: Date.parse(`${now}:00Z`) });
@@ -47,10 +47,10 @@ describe('currentOrNextPeriod', () => {
       '160h',
       '01T11:00 08T03:00',
     ],
-  ])('%s', (_how, now, start, length, period) => {
-    const found = periodAt(`2026-01-${now}`, start, length);
+  ])('%s', (_scenario, now, start, length, period) => {
+    const actual = formatPeriod(`2026-01-${now}`, start, length);
 
-    expect(found.replaceAll('2026-01-', '')).toBe(period);
+    expect(actual.replaceAll('2026-01-', '')).toBe(period);
   });
 
   it.each([
@@ -74,9 +74,9 @@ describe('currentOrNextPeriod', () => {
       '02:30',
       '2026-10-25T00:30',
     ],
-  ])('%s', (_how, now, start, begin) => {
-    expect(periodAt(now, start, '1h')).toBe(
-      `${begin} ${new Date(Date.parse(`${begin}:00Z`) + 3_600_000).toISOString().slice(0, 16)}`,
+  ])('%s', (_scenario, now, start, expectedStart) => {
+    expect(formatPeriod(now, start, '1h')).toBe(
+      `${expectedStart} ${new Date(Date.parse(`${expectedStart}:00Z`) + 3_600_000).toISOString().slice(0, 16)}`,
     );
   });
 });
@@ -85,11 +85,12 @@ it('returns no window if start and length are both empty', () => {
   expect(parseWindow('', '')).toBeUndefined();
 });
 
-const both = 'Either both or neither $REBOOT_WINDOW_START and $REBOOT_WINDOW_LENGTH must be set';
+const bothRequiredMessage =
+  'Either both or neither $REBOOT_WINDOW_START and $REBOOT_WINDOW_LENGTH must be set';
 
 it.each([
-  ['14:00', '', both],
-  ['', '1h', both],
+  ['14:00', '', bothRequiredMessage],
+  ['', '1h', bothRequiredMessage],
   ['Foo 14:00', '1h', 'unable to parse start: invalid day of week "Foo"'],
   ['Thu', '1h', 'unable to parse start: invalid time of day "Thu": write it as 14:00'],
   [
@@ -108,8 +109,9 @@ it.each([
   ['14:00', '-1h', 'duration cannot be negative'],
   ['14:00', '24h', 'duration cannot exceed period'],
   ['Thu 14:00', '168h', 'duration cannot exceed period'],
-])('rejects start %j with length %j (E_REBOOT_WINDOW)', (start, length, why) => {
-  const message = why === both ? both : `Error parsing reboot window: ${why}`;
+])('rejects start %j with length %j (E_REBOOT_WINDOW)', (start, length, reason) => {
+  const message =
+    reason === bothRequiredMessage ? bothRequiredMessage : `Error parsing reboot window: ${reason}`;
 
   expect(() => parseWindow(start, length)).toThrow(
     expect.objectContaining({ code: 'E_REBOOT_WINDOW', message }),

@@ -9,26 +9,34 @@ import type {
   StartedProcess,
 } from '../src/processes/processes.js';
 
-type Fake = { readonly request: ProcessRequest; end: (exit: ProcessExit) => void; alive: boolean };
+type FakeProcess = {
+  readonly request: ProcessRequest;
+  end: (exit: ProcessExit) => void;
+  alive: boolean;
+};
 
 export class FakeProcesses implements Processes {
   /** "start PATH ARGS" and "SIGNAL PATH" events, in order. */
   readonly events: string[] = [];
-  readonly #processes = new Map<number, Fake>();
-  readonly #scripts = new Map<string, ProcessExit>();
-  readonly #stubborn = new Set<string>();
+  readonly #processes = new Map<number, FakeProcess>();
+  readonly #scriptedExits = new Map<string, ProcessExit>();
+  readonly #ignoringSigterm = new Set<string>();
   readonly #children = new Map<string, readonly string[]>();
   readonly #sockets = new Map<string, (text: string) => void>();
-  #next = 1000;
+  #nextPid = 1000;
 
   /** Makes the program at `path` exit as soon as it starts. */
   ends(path: string, exit: Partial<ProcessExit>): void {
-    this.#scripts.set(path, { code: exit.signal === undefined ? 0 : null, signal: null, ...exit });
+    this.#scriptedExits.set(path, {
+      code: exit.signal === undefined ? 0 : null,
+      signal: null,
+      ...exit,
+    });
   }
 
   /** Makes the program at `path` ignore SIGTERM. */
   ignoresTerm(path: string): void {
-    this.#stubborn.add(path);
+    this.#ignoringSigterm.add(path);
   }
 
   /** Makes the program at `path` start `children`, each in its own group, and then exit. */
@@ -38,13 +46,13 @@ export class FakeProcesses implements Processes {
   }
 
   start(request: ProcessRequest): StartedProcess {
-    const pid = this.#next++;
+    const pid = this.#nextPid++;
     this.events.push(['start', request.file, ...request.words].join(' '));
     let resolveExit: (exit: ProcessExit) => void = () => undefined;
     const exited = new Promise<ProcessExit>((resolve) => {
       resolveExit = resolve;
     });
-    const fake: Fake = {
+    const fake: FakeProcess = {
       request,
       alive: true,
       end(exit) {
@@ -56,14 +64,14 @@ export class FakeProcesses implements Processes {
     for (const file of this.#children.get(request.file) ?? []) {
       this.start({ ...request, file, words: [] });
     }
-    const script = this.#scripts.get(request.file);
-    if (script !== undefined) fake.end(script);
+    const scriptedExit = this.#scriptedExits.get(request.file);
+    if (scriptedExit !== undefined) fake.end(scriptedExit);
     return { pid, exited };
   }
 
   /** Makes the running process of `path` start a child in its own group. */
   startBeside(path: string, file: string): void {
-    this.start({ ...this.#living(path).request, file, words: [] });
+    this.start({ ...this.#findRunning(path).request, file, words: [] });
   }
 
   signalGroup(group: number, signal: NodeJS.Signals): void {
@@ -71,7 +79,7 @@ export class FakeProcesses implements Processes {
     if (fake?.alive !== true || signal === 'SIGCONT') return;
     this.events.push(`${signal} ${fake.request.file}`);
     if (signal === 'SIGSTOP') return;
-    if (signal === 'SIGKILL' || !this.#stubborn.has(fake.request.file)) {
+    if (signal === 'SIGKILL' || !this.#ignoringSigterm.has(fake.request.file)) {
       fake.end({ code: null, signal });
     }
   }
@@ -103,7 +111,7 @@ export class FakeProcesses implements Processes {
 
   /** Sends an sd_notify(3) message from the running process of `path`. */
   notify(path: string, text: string): void {
-    this.#sockets.get(this.#living(path).request.environment['NOTIFY_SOCKET'] ?? '')?.(text);
+    this.#sockets.get(this.#findRunning(path).request.environment['NOTIFY_SOCKET'] ?? '')?.(text);
   }
 
   /** The number of open notify sockets. */
@@ -112,18 +120,22 @@ export class FakeProcesses implements Processes {
   }
 
   pidOf(path: string): number {
-    const living = this.#living(path);
-    return [...this.#processes].find(([, fake]) => fake === living)![0];
+    const running = this.#findRunning(path);
+    return [...this.#processes].find(([, fake]) => fake === running)![0];
   }
 
   /** Makes the running process of `path` exit spontaneously. */
   end(path: string, exit: Partial<ProcessExit>): void {
-    this.#living(path).end({ code: exit.signal === undefined ? 0 : null, signal: null, ...exit });
+    this.#findRunning(path).end({
+      code: exit.signal === undefined ? 0 : null,
+      signal: null,
+      ...exit,
+    });
   }
 
   /** Makes the running process of `path` write READY=1 to its pipe. */
   ready(path: string): void {
-    this.#living(path).request.onReady?.();
+    this.#findRunning(path).request.onReady?.();
   }
 
   /** Makes the most recently started process exit. */
@@ -136,11 +148,11 @@ export class FakeProcesses implements Processes {
       .environment;
   }
 
-  #living(path: string): Fake {
-    const found = [...this.#processes.values()].find(
+  #findRunning(path: string): FakeProcess {
+    const fake = [...this.#processes.values()].find(
       ({ request, alive }) => alive && request.file === path,
     );
-    if (found === undefined) throw new Error(`no ${path} runs`);
-    return found;
+    if (fake === undefined) throw new Error(`no ${path} runs`);
+    return fake;
   }
 }

@@ -59,7 +59,7 @@ export function nodeRoot(
     onChange: (unit, state) => void changes.push(`${unit} ${state}`),
     ...(options.processes === undefined ? {} : { processes: options.processes }),
   });
-  const put = (file: string, text: string): void => {
+  const writeFile = (file: string, text: string): void => {
     mkdirSync(dirname(join(path, file)), { recursive: true });
     writeFileSync(join(path, file), text);
   };
@@ -77,8 +77,8 @@ export function nodeRoot(
       power,
     },
     orders: power.asked,
-    put,
-    unit: (name, text) => put(`etc/systemd/system/${name}`, text),
+    put: writeFile,
+    unit: (name, text) => writeFile(`etc/systemd/system/${name}`, text),
     stateOf: (name) => find(name)?.state,
     reasonOf: (name) => find(name)?.reason,
     detailOf: (name) => find(name)?.detail,
@@ -114,9 +114,9 @@ export function serviceNode(lines: string): FakeNode {
 }
 
 /** Polls in real time, for tests with real processes. */
-export async function until(what: string, check: () => boolean): Promise<void> {
+export async function until(description: string, check: () => boolean): Promise<void> {
   const attempt = (): true | undefined => check() || undefined;
-  await poll(attempt, { clock: systemClock, timeoutMs: 20_000, intervalMs: 20, what });
+  await poll(attempt, { clock: systemClock, timeoutMs: 20_000, intervalMs: 20, what: description });
 }
 
 /** Lets pending promises settle. */

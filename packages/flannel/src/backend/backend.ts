@@ -22,5 +22,5 @@ export type Backend = {
   readonly mtu: number;
   readonly device?: Device;
   /** `otherLeases` are the leases of other nodes that use this backend. */
-  readonly wiring: (own: Subnet, others: readonly Lease[]) => Wiring;
+  readonly wiring: (localSubnet: Subnet, otherLeases: readonly Lease[]) => Wiring;
 };

@@ -17,8 +17,8 @@ export function hostGw({ publicIp, address, iface, mtu }: Reach): Backend {
   return {
     note: { type: 'host-gw' },
     mtu,
-    wiring: (_own, others) => ({
-      entries: others.flatMap(({ subnet, holder }) =>
+    wiring: (_localSubnet, otherLeases) => ({
+      entries: otherLeases.flatMap(({ subnet, holder }) =>
         holder === undefined ? [] : [routeEntry(formatSubnet(subnet), holder.publicIp, iface)],
       ),
     }),

@@ -11,29 +11,29 @@ import type { Device, Wiring } from './wiring.js';
  * Changes only what differs. If commands fail, the others still run, and a `FlannelError` E_PROGRAM
  * then lists the failures.
  */
-export async function wire(run: Run, wanted: () => Wiring): Promise<void> {
-  const present = await look(run);
-  const { ip, bridge } = planWiring(wanted(), present);
-  const failures = [await carryOut(run, 'ip', ip), await carryOut(run, 'bridge', bridge)].flat();
+export async function wire(run: Run, getDesired: () => Wiring): Promise<void> {
+  const current = await look(run);
+  const { ip, bridge } = planWiring(getDesired(), current);
+  const failures = [await runBatch(run, 'ip', ip), await runBatch(run, 'bridge', bridge)].flat();
   if (failures.length > 0) throw new FlannelError('E_PROGRAM', failures.join('; '));
 }
 
 /** Creates or updates only the device, and leaves its entries unchanged. */
 export async function wireDevice(run: Run, device: Device, { devices }: Present): Promise<void> {
   const { commands } = planDevices(device, devices);
-  const failures = await carryOut(run, 'ip', commands);
+  const failures = await runBatch(run, 'ip', commands);
   if (failures.length > 0) throw new FlannelError('E_PROGRAM', failures.join('; '));
 }
 
 export async function look(run: Run): Promise<Present> {
-  const answers = await run(['ip', '-json', '-details', '-batch', '-'], questions);
-  const present = readPresent(answers, '');
-  if (!present.devices.some(({ isOwn }) => isOwn)) return present;
-  return readPresent(answers, await run(['bridge', '-json', 'fdb', 'show']));
+  const ipOutput = await run(['ip', '-json', '-details', '-batch', '-'], questions);
+  const current = readPresent(ipOutput, '');
+  if (!current.devices.some(({ isOwn }) => isOwn)) return current;
+  return readPresent(ipOutput, await run(['bridge', '-json', 'fdb', 'show']));
 }
 
 /** Runs the commands and returns a message for each one that failed. */
-async function carryOut(
+async function runBatch(
   run: Run,
   program: 'ip' | 'bridge',
   commands: readonly string[],
@@ -44,29 +44,29 @@ async function carryOut(
     return [];
   } catch (error) {
     if (!(error instanceof FlannelError && error.code === 'E_PROGRAM')) throw error;
-    return failuresOf(program, commands, error.message);
+    return parseBatchFailures(program, commands, error.message);
   }
 }
 
 /** In batch mode, each error message is followed by the command's line number, as in `Command failed -:2`. */
-function failuresOf(
+function parseBatchFailures(
   program: string,
   commands: readonly string[],
-  complaints: string,
+  stderr: string,
 ): readonly string[] {
-  const parts = [...complaints.matchAll(/([^]*?)\nCommand failed -:(\d+)\n?/g)];
-  if (parts.length === 0) return [`${program}: ${complaints}`];
-  return parts.map(([, complaint = '', line]) => {
-    return `${program} ${commands[Number(line) - 1]}: ${complaint.trim()}${adviceOn(complaint)}`;
+  const matches = [...stderr.matchAll(/([^]*?)\nCommand failed -:(\d+)\n?/g)];
+  if (matches.length === 0) return [`${program}: ${stderr}`];
+  return matches.map(([, message = '', line]) => {
+    return `${program} ${commands[Number(line) - 1]}: ${message.trim()}${formatAdvice(message)}`;
   });
 }
 
-const advice: readonly (readonly [RegExp, string])[] = [
+const adviceByPattern: readonly (readonly [RegExp, string])[] = [
   [/invalid gateway/, 'host-gw needs all nodes in one network without routers: use vxlan'],
   [/not permitted/, 'run flanneld as root, or give it CAP_NET_ADMIN'],
 ];
 
-function adviceOn(complaint: string): string {
-  const [, what] = advice.find(([pattern]) => pattern.test(complaint)) ?? [];
-  return what === undefined ? '' : ` (${what})`;
+function formatAdvice(message: string): string {
+  const [, advice] = adviceByPattern.find(([pattern]) => pattern.test(message)) ?? [];
+  return advice === undefined ? '' : ` (${advice})`;
 }

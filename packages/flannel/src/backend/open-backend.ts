@@ -9,35 +9,39 @@ import type { Run } from './run.js';
 import { vxlan } from './vxlan.js';
 import { noWiring } from './wiring.js';
 
-const known = '"host-gw", "vxlan" and "alloc", which does not forward packets';
+const supportedBackends = '"host-gw", "vxlan" and "alloc", which does not forward packets';
 
 /** Throws a `FlannelError` with the reason and a remedy if the backend cannot be used. */
-export async function openBackend(config: NetworkConfig, reach: Reach, run: Run): Promise<Backend> {
+export async function openBackend(
+  config: NetworkConfig,
+  external: Reach,
+  run: Run,
+): Promise<Backend> {
   switch (config.backendType) {
     case 'alloc':
-      return { note: undefined, mtu: reach.mtu, wiring: () => noWiring };
+      return { note: undefined, mtu: external.mtu, wiring: () => noWiring };
     case 'host-gw':
       await look(run);
-      return hostGw(reach);
+      return hostGw(external);
     case 'vxlan':
-      return openVxlan(config, reach, run).catch((error: unknown) => refuseDevice(error));
+      return openVxlan(config, external, run).catch((error: unknown) => rethrowVxlanError(error));
     default:
       throw new FlannelError(
         'E_BACKEND',
-        `unknown backend type: ${config.backendType}. This flanneld supports ${known}. ` +
+        `unknown backend type: ${config.backendType}. This flanneld supports ${supportedBackends}. ` +
           'Write "Backend":{"Type":"vxlan"}',
       );
   }
 }
 
-async function openVxlan(config: NetworkConfig, reach: Reach, run: Run): Promise<Backend> {
-  const present = await look(run);
-  const backend = vxlan(config, reach, present.devices);
-  if (backend.device !== undefined) await wireDevice(run, backend.device, present);
+async function openVxlan(config: NetworkConfig, external: Reach, run: Run): Promise<Backend> {
+  const current = await look(run);
+  const backend = vxlan(config, external, current.devices);
+  if (backend.device !== undefined) await wireDevice(run, backend.device, current);
   return backend;
 }
 
-function refuseDevice(error: unknown): never {
+function rethrowVxlanError(error: unknown): never {
   const message = errorMessage(error);
   if (!/Unknown device type|not supported/.test(message)) throw error;
   throw new FlannelError(

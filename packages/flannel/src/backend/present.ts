@@ -28,7 +28,7 @@ type RouteJson = {
   readonly dev?: string;
   readonly flags: readonly string[];
 };
-type NeighbourJson = { readonly dst: string; readonly dev: string; readonly lladdr?: string };
+type NeighborJson = { readonly dst: string; readonly dev: string; readonly lladdr?: string };
 type AddressJson = {
   readonly ifname: string;
   readonly address: string;
@@ -52,23 +52,23 @@ type VxlanJson = {
 type ForwardingJson = { readonly ifname: string; readonly mac: string; readonly dst?: string };
 
 /** `fdbOutput` is the output of `bridge -json fdb show`, or empty. */
-export function readPresent(answers: string, forwarding: string): Present {
-  const [routes = [], neighbours = [], addresses = []] = answers
+export function readPresent(ipOutput: string, fdbOutput: string): Present {
+  const [routes = [], neighbors = [], addresses = []] = ipOutput
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => JSON.parse(line) as unknown) as [RouteJson[]?, NeighbourJson[]?, AddressJson[]?];
-  const devices = addresses.map(deviceOf);
-  const names = new Set(devices.filter(({ isOwn }) => isOwn).map(({ name }) => name));
-  const hops = forwarding === '' ? [] : (JSON.parse(forwarding) as ForwardingJson[]);
+    .map((line) => JSON.parse(line) as unknown) as [RouteJson[]?, NeighborJson[]?, AddressJson[]?];
+  const devices = addresses.map(parseDevice);
+  const managedNames = new Set(devices.filter(({ isOwn }) => isOwn).map(({ name }) => name));
+  const fdbEntries = fdbOutput === '' ? [] : (JSON.parse(fdbOutput) as ForwardingJson[]);
   return {
     devices,
     entries: [
-      ...addresses.filter(({ ifname }) => names.has(ifname)).flatMap(addressEntries),
-      ...neighbours
-        .filter(({ dev }) => names.has(dev))
+      ...addresses.filter(({ ifname }) => managedNames.has(ifname)).flatMap(addressEntries),
+      ...neighbors
+        .filter(({ dev }) => managedNames.has(dev))
         .map(({ dst, lladdr, dev }) => neighbourEntry(dst, lladdr ?? '', dev)),
-      ...hops
-        .filter(({ ifname, dst }) => names.has(ifname) && dst !== undefined)
+      ...fdbEntries
+        .filter(({ ifname, dst }) => managedNames.has(ifname) && dst !== undefined)
         .map(({ mac, dst, ifname }) => forwardingEntry(mac, dst ?? '', ifname)),
       ...routes.map(({ dst, gateway, dev, flags }) => {
         return routeEntry(dst, gateway ?? '', dev ?? '', flags.includes('onlink'));
@@ -77,8 +77,13 @@ export function readPresent(answers: string, forwarding: string): Present {
   };
 }
 
-export function routeEntry(to: string, via: string, device: string, isOnLink = false): string {
-  return `route ${to} via ${via} dev ${device}${isOnLink ? ' onlink' : ''}`;
+export function routeEntry(
+  destination: string,
+  via: string,
+  device: string,
+  isOnLink = false,
+): string {
+  return `route ${destination} via ${via} dev ${device}${isOnLink ? ' onlink' : ''}`;
 }
 
 export function addressEntry(address: string, device: string): string {
@@ -89,8 +94,8 @@ export function neighbourEntry(address: string, mac: string, device: string): st
   return `neigh ${address} lladdr ${mac} dev ${device} nud permanent`;
 }
 
-export function forwardingEntry(mac: string, to: string, device: string): string {
-  return `fdb ${mac} dst ${to} dev ${device} self permanent`;
+export function forwardingEntry(mac: string, destination: string, device: string): string {
+  return `fdb ${mac} dst ${destination} dev ${device} self permanent`;
 }
 
 function addressEntries({ ifname, addr_info: addresses }: AddressJson): readonly string[] {
@@ -99,7 +104,14 @@ function addressEntries({ ifname, addr_info: addresses }: AddressJson): readonly
     .map(({ local, prefixlen }) => addressEntry(`${local}/${prefixlen}`, ifname));
 }
 
-function deviceOf({ ifname, address, mtu, flags, ifalias, linkinfo }: AddressJson): PresentDevice {
+function parseDevice({
+  ifname,
+  address,
+  mtu,
+  flags,
+  ifalias,
+  linkinfo,
+}: AddressJson): PresentDevice {
   const { id = 0, local = '', link = '', port = 0, learning = true } = linkinfo.info_data ?? {};
   return {
     name: ifname,

@@ -8,9 +8,9 @@ import { FlannelError } from '../errors.js';
  * Throws `FlannelError` E_PROGRAM with its error output if it fails, or E_NO_PROGRAM if it is not
  * installed.
  */
-export type Run = (words: readonly string[], input?: readonly string[]) => Promise<string>;
+export type Run = (argv: readonly string[], input?: readonly string[]) => Promise<string>;
 
-const packages: Readonly<Record<string, string>> = {
+const packageByProgram: Readonly<Record<string, string>> = {
   ip: 'iproute2',
   bridge: 'iproute2',
   'iptables-save': 'iptables',
@@ -20,15 +20,15 @@ const packages: Readonly<Record<string, string>> = {
 /** A hanging program must not block the next round. */
 const timeoutMs = 20_000;
 
-export const runProgram: Run = ([name = '', ...words], input = []) =>
+export const runProgram: Run = ([name = '', ...args], input = []) =>
   new Promise((resolve, reject) => {
     const options = { timeout: timeoutMs, maxBuffer: 2 ** 28 };
-    const child = execFile(name, words, options, (error, stdout, stderr) => {
+    const child = execFile(name, args, options, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
-      else if (error.code === 'ENOENT') reject(missing(name, error));
+      else if (error.code === 'ENOENT') reject(missingProgramError(name, error));
       else {
-        const complaint = stderr.trim() || errorMessage(error);
-        reject(new FlannelError('E_PROGRAM', complaint, { cause: error }));
+        const message = stderr.trim() || errorMessage(error);
+        reject(new FlannelError('E_PROGRAM', message, { cause: error }));
       }
     });
     // The program may exit before it has read all its input.
@@ -42,12 +42,12 @@ export function isMissingProgram(error: unknown): boolean {
 
 /** The runner for process nodes, which share the host's network and must not change it. */
 export const refuseRun: Run = () => {
-  const why = 'this node shares the network of the host, so flanneld does not change its routes';
-  const cure = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';
-  return Promise.reject(new FlannelError('E_BACKEND', `${why}. ${cure}`));
+  const reason = 'this node shares the network of the host, so flanneld does not change its routes';
+  const advice = 'Write "Backend":{"Type":"alloc"}, or run the nodes as containers';
+  return Promise.reject(new FlannelError('E_BACKEND', `${reason}. ${advice}`));
 };
 
-function missing(name: string, cause: unknown): FlannelError {
-  const message = `${name} was not found. Install ${packages[name] ?? name}`;
+function missingProgramError(name: string, cause: unknown): FlannelError {
+  const message = `${name} was not found. Install ${packageByProgram[name] ?? name}`;
   return new FlannelError('E_NO_PROGRAM', message, { cause });
 }

@@ -10,7 +10,7 @@ import { addressEntry, forwardingEntry, neighbourEntry, routeEntry } from './pre
 import type { Device } from './wiring.js';
 
 /** The combined size of the Ethernet, IPv4, UDP and VXLAN headers. */
-const overhead = 50;
+const overheadBytes = 50;
 
 /**
  * `existingDevices` are the kernel's current vxlan devices. Throws `FlannelError` E_NETWORK_CONFIG
@@ -18,49 +18,49 @@ const overhead = 50;
  */
 export function vxlan(
   config: Pick<NetworkConfig, 'backendOptions'>,
-  reach: Reach,
-  present: readonly Pick<Device, 'name' | 'mac'>[] = [],
+  external: Reach,
+  existingDevices: readonly Pick<Device, 'name' | 'mac'>[] = [],
 ): Backend {
-  const vni = numberOf(config, 'VNI', 2 ** 24 - 1) ?? 1;
+  const vni = readNumberOption(config, 'VNI', 2 ** 24 - 1) ?? 1;
   const name = `flannel.${vni}`;
-  const known = present.find((one) => one.name === name);
+  const existing = existingDevices.find((candidate) => candidate.name === name);
   const device: Device = {
     name,
-    mac: macOf(reach.publicIp, known?.mac),
-    mtu: reach.mtu - overhead,
+    mac: chooseMac(external.publicIp, existing?.mac),
+    mtu: external.mtu - overheadBytes,
     vni,
     // flannel uses Linux's default port, which predates the standard one.
-    port: numberOf(config, 'Port', 65_535) || 8_472,
-    local: reach.address,
-    parent: reach.iface,
+    port: readNumberOption(config, 'Port', 65_535) || 8_472,
+    local: external.address,
+    parent: external.iface,
   };
-  const isDirect = switchOf(config, 'DirectRouting');
-  const isNear = ({ holder }: Lease): boolean => {
+  const isDirect = readBooleanOption(config, 'DirectRouting');
+  const isDirectlyRoutable = ({ holder }: Lease): boolean => {
     const address = parseAddress(holder?.publicIp ?? '');
-    return isDirect && address !== undefined && reach.network !== undefined
-      ? contains(reach.network, address)
+    return isDirect && address !== undefined && external.network !== undefined
+      ? contains(external.network, address)
       : false;
   };
   return {
     note: { type: 'vxlan', data: { VtepMAC: device.mac } },
     mtu: device.mtu,
     device,
-    wiring: (own, others) => ({
+    wiring: (localSubnet, otherLeases) => ({
       device,
       entries: [
-        addressEntry(`${formatAddress(own.first)}/32`, device.name),
-        ...others.flatMap((lease) =>
-          isNear(lease)
-            ? [routeEntry(formatSubnet(lease.subnet), lease.holder?.publicIp ?? '', reach.iface)]
-            : entriesFor(lease, device.name),
+        addressEntry(`${formatAddress(localSubnet.first)}/32`, device.name),
+        ...otherLeases.flatMap((lease) =>
+          isDirectlyRoutable(lease)
+            ? [routeEntry(formatSubnet(lease.subnet), lease.holder?.publicIp ?? '', external.iface)]
+            : tunnelEntries(lease, device.name),
         ),
       ],
     }),
   };
 }
 
-function entriesFor({ subnet, holder }: Lease, device: string): readonly string[] {
-  const mac = holder && tunnelMacOf(holder);
+function tunnelEntries({ subnet, holder }: Lease, device: string): readonly string[] {
+  const mac = holder && readVtepMac(holder);
   if (mac === undefined) return [];
   const gateway = formatAddress(subnet.first);
   return [
@@ -71,28 +71,28 @@ function entriesFor({ subnet, holder }: Lease, device: string): readonly string[
 }
 
 /** Returns undefined unless the lease has a valid MAC address. Anyone can write anything into a lease. */
-function tunnelMacOf({ backend }: Holder): string | undefined {
+function readVtepMac({ backend }: Holder): string | undefined {
   const { VtepMAC: mac } = (backend?.data ?? {}) as { readonly VtepMAC?: unknown };
   const isMac = typeof mac === 'string' && /^([\da-f]{2}:){5}[\da-f]{2}$/i.test(mac);
   return isMac ? mac.toLowerCase() : undefined;
 }
 
-const ownPrefix = '0e:f1:';
+const generatedMacPrefix = '0e:f1:';
 
 /**
  * Keeps the MAC of a device that another flanneld created, because flannel 0.6 on other nodes keeps
  * sending to it for up to a minute after a change. Otherwise derives the MAC from the public IP, so
  * it is stable across restarts and unique within the network.
  */
-function macOf(publicIp: string, known: string | undefined): string {
+function chooseMac(publicIp: string, existingMac: string | undefined): string {
   // Do not keep a generated MAC. It encodes the node's previous address, which another node may
   // have by now.
-  if (known !== undefined && !known.startsWith(ownPrefix)) return known;
-  const bytes = publicIp.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
-  return `${ownPrefix}${bytes.join(':')}`;
+  if (existingMac !== undefined && !existingMac.startsWith(generatedMacPrefix)) return existingMac;
+  const bytes = publicIp.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
+  return `${generatedMacPrefix}${bytes.join(':')}`;
 }
 
-function switchOf(
+function readBooleanOption(
   { backendOptions }: Pick<NetworkConfig, 'backendOptions'>,
   name: 'DirectRouting',
 ): boolean {
@@ -104,7 +104,7 @@ function switchOf(
   );
 }
 
-function numberOf(
+function readNumberOption(
   { backendOptions }: Pick<NetworkConfig, 'backendOptions'>,
   name: 'VNI' | 'Port',
   max: number,

@@ -12,7 +12,7 @@ import { wire } from './kernel.js';
 import type { Run } from './run.js';
 import { noWiring } from './wiring.js';
 
-export type WiresOptions = {
+export type RouteManagerOptions = {
   /** A backend that forwards packets, so its `info` is set. */
   readonly backend: Backend;
   readonly reach: Reach;
@@ -22,32 +22,32 @@ export type WiresOptions = {
 };
 
 export class Wires {
-  readonly #options: WiresOptions;
-  readonly #others = new Map<string, Lease>();
-  #own: Subnet | undefined;
+  readonly #options: RouteManagerOptions;
+  readonly #otherLeases = new Map<string, Lease>();
+  #localSubnet: Subnet | undefined;
   /** Undefined until the node has a subnet. Until then, the kernel state is left unchanged. */
   #rounds: Rounds | undefined;
 
-  constructor(options: WiresOptions) {
+  constructor(options: RouteManagerOptions) {
     this.#options = options;
   }
 
   /** Must be called before `change` reports the leases of other nodes. */
-  setSubnet(own: Subnet): void {
-    this.#own = own;
+  setSubnet(subnet: Subnet): void {
+    this.#localSubnet = subnet;
     this.#wake();
   }
 
   change({ added, removed }: LeaseChanges): void {
     const { backend, reach, logger } = this.#options;
-    for (const { subnet } of removed) this.#others.delete(leaseName(subnet));
+    for (const { subnet } of removed) this.#otherLeases.delete(leaseName(subnet));
     for (const lease of added) {
       const { subnet, holder } = lease;
-      this.#others.delete(leaseName(subnet));
+      this.#otherLeases.delete(leaseName(subnet));
       // A subnet may be reserved for this node without being the one that it uses.
       if (holder === undefined || holder.publicIp === reach.publicIp) continue;
       if (holder.backend?.type === backend.note?.type) {
-        this.#others.set(leaseName(subnet), lease);
+        this.#otherLeases.set(leaseName(subnet), lease);
         continue;
       }
       logger.warn(`Ignoring non-${backend.note?.type ?? 'alloc'} subnet`, {
@@ -76,8 +76,10 @@ export class Wires {
       failure: 'cannot set all routes to other nodes',
       round: () =>
         wire(run, () => {
-          const others = [...this.#others.values()];
-          return this.#own === undefined ? noWiring : backend.wiring(this.#own, others);
+          const otherLeases = [...this.#otherLeases.values()];
+          return this.#localSubnet === undefined
+            ? noWiring
+            : backend.wiring(this.#localSubnet, otherLeases);
         }),
     });
   }

@@ -10,7 +10,7 @@ import type { FilterNeeds } from './rules.js';
 export class PacketFilter {
   readonly #run: Run;
   readonly #rounds: Rounds;
-  #needs: FilterNeeds;
+  #settings: FilterNeeds;
 
   constructor(options: {
     readonly needs: FilterNeeds;
@@ -21,19 +21,19 @@ export class PacketFilter {
   }) {
     const { run, clock, logger, periodMs } = options;
     this.#run = run;
-    this.#needs = options.needs;
+    this.#settings = options.needs;
     this.#rounds = new Rounds({
       clock,
       logger,
       periodMs,
       gatherMs: 50,
       failure: 'cannot set the iptables rules for containers',
-      round: () => filterPackets(this.#run, this.#needs),
+      round: () => filterPackets(this.#run, this.#settings),
     });
   }
 
-  change(needs: FilterNeeds): void {
-    this.#needs = needs;
+  change(settings: FilterNeeds): void {
+    this.#settings = settings;
     this.#rounds.wake();
   }
 
@@ -44,13 +44,13 @@ export class PacketFilter {
 }
 
 /** Applies the rules for `settings`, or removes all rules if it is undefined. */
-export async function filterPackets(run: Run, needs: FilterNeeds | undefined): Promise<void> {
+export async function filterPackets(run: Run, settings: FilterNeeds | undefined): Promise<void> {
   try {
-    const commands = planFilter(needs, await run(['iptables-save']));
+    const commands = planFilter(settings, await run(['iptables-save']));
     if (commands.length > 0) await run(['iptables-restore', '--wait=5', '--noflush'], commands);
   } catch (error) {
     // Without iptables no rules drop packets either, so its absence only matters for masquerading.
-    if (needs?.masquerades === true || !isMissingProgram(error)) throw error;
+    if (settings?.masquerades === true || !isMissingProgram(error)) throw error;
   }
 }
 

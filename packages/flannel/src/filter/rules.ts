@@ -18,23 +18,23 @@ export type FilterNeeds = {
 const chain = 'CORRAL-FLANNEL';
 
 /** Matches the jumps to Corral's fault chains. On a cluster node, link faults must come before all other rules. */
-const faults = /^-A FORWARD -j CORRAL(-IN)?$/;
+const faultJumpPattern = /^-A FORWARD -j CORRAL(-IN)?$/;
 
 /** Spells the rules exactly as iptables-save does, so that its output shows whether they exist. */
-function rulesFor(needs: FilterNeeds | undefined): Readonly<Record<string, Rules>> {
-  const { masquerades = false, forwards = false } = needs ?? {};
-  const network = needs === undefined ? '' : formatSubnet(needs.network);
-  const own = needs === undefined ? '' : formatSubnet(needs.own);
-  const hide = '-j MASQUERADE --random-fully';
+function buildRules(settings: FilterNeeds | undefined): Readonly<Record<string, Rules>> {
+  const { masquerades = false, forwards = false } = settings ?? {};
+  const network = settings === undefined ? '' : formatSubnet(settings.network);
+  const localSubnet = settings === undefined ? '' : formatSubnet(settings.own);
+  const masquerade = '-j MASQUERADE --random-fully';
   return {
     nat: {
       from: 'POSTROUTING',
       rules: [
         `-s ${network} -d ${network} -j RETURN`,
-        `-s ${network} ! -d 224.0.0.0/4 ${hide}`,
+        `-s ${network} ! -d 224.0.0.0/4 ${masquerade}`,
         // Let containers see the real sender of a packet that another machine routes to them.
-        `! -s ${network} -d ${own} -j RETURN`,
-        `! -s ${network} -d ${network} ${hide}`,
+        `! -s ${network} -d ${localSubnet} -j RETURN`,
+        `! -s ${network} -d ${network} ${masquerade}`,
       ].filter(() => masquerades),
     },
     filter: {
@@ -51,30 +51,30 @@ type Rules = { readonly from: string; readonly rules: readonly string[] };
  * iptables-save) into the required rules, or nothing if they are in place. If `settings` is
  * undefined, the input removes all rules.
  */
-export function planFilter(needs: FilterNeeds | undefined, saved: string): readonly string[] {
-  return Object.entries(rulesFor(needs)).flatMap(([table, { from, rules }]) => {
-    const present = linesOf(table, saved);
+export function planFilter(settings: FilterNeeds | undefined, saved: string): readonly string[] {
+  return Object.entries(buildRules(settings)).flatMap(([table, { from, rules }]) => {
+    const tableLines = extractTable(table, saved);
     const jump = `${from} -j ${chain}`;
-    const wanted = rules.map((rule) => `-A ${chain} ${rule}`);
-    const have = present.filter((line) => line.startsWith(`-A ${chain} `));
-    const jumps = present.includes(`-A ${jump}`);
-    const isThere = jumps || present.some((line) => line.startsWith(`:${chain} `));
-    if (wanted.length === 0) {
-      const removal = [...(jumps ? [`-D ${jump}`] : []), `-F ${chain}`, `-X ${chain}`];
-      return isThere ? [`*${table}`, ...removal, 'COMMIT'] : [];
+    const desired = rules.map((rule) => `-A ${chain} ${rule}`);
+    const existing = tableLines.filter((line) => line.startsWith(`-A ${chain} `));
+    const hasJump = tableLines.includes(`-A ${jump}`);
+    const chainExists = hasJump || tableLines.some((line) => line.startsWith(`:${chain} `));
+    if (desired.length === 0) {
+      const removal = [...(hasJump ? [`-D ${jump}`] : []), `-F ${chain}`, `-X ${chain}`];
+      return chainExists ? [`*${table}`, ...removal, 'COMMIT'] : [];
     }
-    if (jumps && have.join('\n') === wanted.join('\n')) return [];
+    if (hasJump && existing.join('\n') === desired.join('\n')) return [];
     // The ":chain" line creates or flushes the chain. The jump is inserted early so that it takes
     // precedence over Docker's rules.
-    const before = present.filter((line) => faults.test(line)).length;
-    const first = `-I ${from}${before === 0 ? '' : ` ${before + 1}`} -j ${chain}`;
-    const added = [`:${chain} - [0:0]`, ...wanted, ...(jumps ? [] : [first])];
+    const faultJumpCount = tableLines.filter((line) => faultJumpPattern.test(line)).length;
+    const insertJump = `-I ${from}${faultJumpCount === 0 ? '' : ` ${faultJumpCount + 1}`} -j ${chain}`;
+    const added = [`:${chain} - [0:0]`, ...desired, ...(hasJump ? [] : [insertJump])];
     return [`*${table}`, ...added, 'COMMIT'];
   });
 }
 
-function linesOf(table: string, saved: string): readonly string[] {
+function extractTable(table: string, saved: string): readonly string[] {
   const lines = saved.split('\n');
-  const begin = lines.indexOf(`*${table}`);
-  return begin < 0 ? [] : lines.slice(begin, lines.indexOf('COMMIT', begin));
+  const start = lines.indexOf(`*${table}`);
+  return start < 0 ? [] : lines.slice(start, lines.indexOf('COMMIT', start));
 }

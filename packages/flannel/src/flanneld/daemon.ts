@@ -56,46 +56,54 @@ export async function startFlanneld(
   options: FlanneldOptions,
   signal: AbortSignal,
 ): Promise<Flanneld> {
-  const { reach, nodeId, run, logger, ipMasq } = options;
+  const { reach: external, nodeId, run, logger, ipMasq } = options;
   const open = async (config: NetworkConfig): Promise<Backend> => {
     if (ipMasq) await checkMasquerading(run);
-    return openBackend(config, reach, run);
+    return openBackend(config, external, run);
   };
-  let isLate = false;
-  const late = (): void => {
-    isLate = true;
+  let hasTimedOut = false;
+  const handleTimeout = (): void => {
+    hasTimedOut = true;
     options.onLate?.();
   };
   const afterSeconds = options.patienceSeconds;
-  const onLate = afterSeconds === undefined ? undefined : { afterSeconds, call: late };
-  const { config, backend } = await waitForConfig({ ...options, open, onLate, signal });
-  const wires = backend.note && new Wires({ ...options, backend });
-  if (wires === undefined) await removeOldWires(run, logger);
-  else forwardPackets(logger);
-  const forwards = options.forwardRules && wires !== undefined;
+  const timeout = afterSeconds === undefined ? undefined : { afterSeconds, call: handleTimeout };
+  const { config, backend } = await waitForConfig({ ...options, open, onLate: timeout, signal });
+  const routeManager = backend.note && new Wires({ ...options, backend });
+  if (routeManager === undefined) await removeStaleRoutes(run, logger);
+  else enableIpForwarding(logger);
+  const forwards = options.forwardRules && routeManager !== undefined;
   let filter: PacketFilter | undefined;
-  const keeper = new LeaseKeeper({
+  const leaseManager = new LeaseKeeper({
     ...options,
     config,
-    holder: { publicIp: reach.publicIp, nodeId, backend: backend.note },
-    previous: previousSubnet(options.subnetFile),
-    onSubnet(own) {
+    holder: { publicIp: external.publicIp, nodeId, backend: backend.note },
+    previous: readPreviousSubnet(options.subnetFile),
+    onSubnet(localSubnet) {
       const { network } = config;
       // This throws if the file cannot be written, in which case the kernel is left unchanged.
-      tell(options, subnetFileText({ network, subnet: own, mtu: backend.mtu, ipMasq }), isLate);
-      wires?.setSubnet(own);
-      const needs = { network, own, forwards, masquerades: ipMasq };
-      filter?.change(needs);
+      publishSubnetFile(
+        options,
+        subnetFileText({ network, subnet: localSubnet, mtu: backend.mtu, ipMasq }),
+        hasTimedOut,
+      );
+      routeManager?.setSubnet(localSubnet);
+      const filterSettings = { network, own: localSubnet, forwards, masquerades: ipMasq };
+      filter?.change(filterSettings);
       if (forwards || ipMasq) {
-        filter ??= new PacketFilter({ ...options, needs, periodMs: options.filterPeriodMs });
+        filter ??= new PacketFilter({
+          ...options,
+          needs: filterSettings,
+          periodMs: options.filterPeriodMs,
+        });
       }
     },
-    onChanges: (changes) => wires?.change(changes),
+    onChanges: (changes) => routeManager?.change(changes),
   });
   return {
-    removal: wires && removalOf(backend.device),
+    removal: routeManager && removalOf(backend.device),
     async close() {
-      await Promise.all([keeper.close(), wires?.close(), filter?.close()]);
+      await Promise.all([leaseManager.close(), routeManager?.close(), filter?.close()]);
     },
   };
 }
@@ -112,34 +120,34 @@ export async function cleanMachine(run: Run): Promise<void> {
  * Writes the subnet file. After a configuration timeout, even the first subnet counts as a change,
  * because dependent services have started without one.
  */
-function tell(
+function publishSubnetFile(
   { subnetFile, onReady, onChange }: FlanneldOptions,
   text: string,
-  isLate: boolean,
+  hasTimedOut: boolean,
 ): void {
-  const before = textOf(subnetFile);
+  const previousText = readFileIfPresent(subnetFile);
   replaceFile(subnetFile, text);
   onReady();
-  if ((isLate || before !== undefined) && before !== text) onChange(text);
+  if ((hasTimedOut || previousText !== undefined) && previousText !== text) onChange(text);
 }
 
 /** Removes the routes and devices of a backend that the network used earlier. */
-async function removeOldWires(run: Run, logger: Logger): Promise<void> {
+async function removeStaleRoutes(run: Run, logger: Logger): Promise<void> {
   await wire(run, () => noWiring).catch((error: unknown) => {
     logger.debug('cannot look for routes of another backend', { error: errorMessage(error) });
   });
 }
 
 /** Returns the subnet from the last run, which Docker keeps using until it restarts. */
-function previousSubnet(file: string): Subnet | undefined {
+function readPreviousSubnet(file: string): Subnet | undefined {
   try {
-    return parseSubnetFile(textOf(file) ?? '').subnet;
+    return parseSubnetFile(readFileIfPresent(file) ?? '').subnet;
   } catch {
     return undefined;
   }
 }
 
-function textOf(file: string): string | undefined {
+function readFileIfPresent(file: string): string | undefined {
   try {
     return readLimitedSync(file, subnetFileBytesMax).toString();
   } catch {
@@ -147,14 +155,14 @@ function textOf(file: string): string | undefined {
   }
 }
 
-const setting = '/proc/sys/net/ipv4/ip_forward';
+const ipForwardPath = '/proc/sys/net/ipv4/ip_forward';
 
 /** A node routes packets between its containers and other nodes only if IP forwarding is enabled. */
-function forwardPackets(logger: Logger): void {
+function enableIpForwarding(logger: Logger): void {
   try {
-    if (readFileSync(setting, 'utf8').trim() !== '0') return;
-    writeFileSync(setting, '1');
-    logger.info('enabled IP forwarding', { setting });
+    if (readFileSync(ipForwardPath, 'utf8').trim() !== '0') return;
+    writeFileSync(ipForwardPath, '1');
+    logger.info('enabled IP forwarding', { setting: ipForwardPath });
   } catch (error) {
     const fields = { error: errorMessage(error), cure: 'sysctl net.ipv4.ip_forward=1' };
     logger.warn('cannot enable IP forwarding for container traffic', fields);

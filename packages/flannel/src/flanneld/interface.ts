@@ -10,7 +10,7 @@ import { parseSubnet } from '../subnet.js';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
-export type ReachSettings = {
+export type InterfaceSettings = {
   /** Comma-separated interface names or addresses. The first one that exists is used. */
   readonly iface: string;
   /** A pattern for an interface name or address, used if nothing in `iface` exists. */
@@ -20,82 +20,89 @@ export type ReachSettings = {
 
 /** Any setting may be empty. Throws `FlannelError` E_FLANNELD_CONFIG if no usable interface is found. */
 export function findReach(
-  { iface, ifaceRegex = '', publicIp }: ReachSettings,
+  { iface, ifaceRegex = '', publicIp }: InterfaceSettings,
   machine: { readonly interfaces?: Interfaces; readonly routes?: string } = {},
 ): Reach {
   const interfaces = machine.interfaces ?? networkInterfaces();
-  const wanted = iface.split(',').filter((word) => word !== '');
-  const found =
-    firstOf(wanted, interfaces) ??
-    (ifaceRegex === '' ? undefined : matching(ifaceRegex, interfaces)) ??
-    (wanted.length === 0 ? byDefault(machine.routes) : refuseInterfaces(wanted));
-  const address = found.address ?? addressesOf(interfaces[found.name])[0];
-  if (publicIp !== '' && !isIPv4(publicIp)) throw refused(`invalid public IP address: ${publicIp}`);
+  const candidates = iface.split(',').filter((candidate) => candidate !== '');
+  const match =
+    findFirstExisting(candidates, interfaces) ??
+    (ifaceRegex === '' ? undefined : findByPattern(ifaceRegex, interfaces)) ??
+    (candidates.length === 0
+      ? findByDefaultRoute(machine.routes)
+      : throwInterfacesNotFound(candidates));
+  const address = match.address ?? ipv4Addresses(interfaces[match.name])[0];
+  if (publicIp !== '' && !isIPv4(publicIp))
+    throw configError(`invalid public IP address: ${publicIp}`);
   if (address === undefined) {
-    throw refused(`failed to find IPv4 address for interface ${found.name}`);
+    throw configError(`failed to find IPv4 address for interface ${match.name}`);
   }
-  const { cidr } = interfaces[found.name]?.find((one) => one.address === address) ?? {};
+  const { cidr } = interfaces[match.name]?.find((info) => info.address === address) ?? {};
   return {
     publicIp: publicIp || address,
-    iface: found.name,
+    iface: match.name,
     address,
-    mtu: mtuOf(found.name),
+    mtu: readMtu(match.name),
     network: parseSubnet(cidr ?? ''),
   };
 }
 
-type Found = { readonly name: string; readonly address?: string };
+type InterfaceMatch = { readonly name: string; readonly address?: string };
 
-function firstOf(wanted: readonly string[], interfaces: Interfaces): Found | undefined {
-  const all = Object.entries(interfaces);
-  for (const word of wanted) {
-    if (interfaces[word] !== undefined) return { name: word };
-    const [name] = all.find(([, addresses]) => addressesOf(addresses).includes(word)) ?? [];
-    if (name !== undefined) return { name, address: word };
+function findFirstExisting(
+  candidates: readonly string[],
+  interfaces: Interfaces,
+): InterfaceMatch | undefined {
+  const entries = Object.entries(interfaces);
+  for (const candidate of candidates) {
+    if (interfaces[candidate] !== undefined) return { name: candidate };
+    const [name] =
+      entries.find(([, addresses]) => ipv4Addresses(addresses).includes(candidate)) ?? [];
+    if (name !== undefined) return { name, address: candidate };
   }
   return undefined;
 }
 
-function matching(text: string, interfaces: Interfaces): Found {
-  const pattern = patternOf(text);
+function findByPattern(text: string, interfaces: Interfaces): InterfaceMatch {
+  const pattern = compilePattern(text);
   for (const [name, addresses] of Object.entries(interfaces)) {
-    const address = addressesOf(addresses).find((each) => pattern.test(each));
+    const address = ipv4Addresses(addresses).find((candidate) => pattern.test(candidate));
     if (address !== undefined) return { name, address };
     if (pattern.test(name)) return { name };
   }
   const names = Object.keys(interfaces).join(', ');
-  throw refused(
+  throw configError(
     `Could not match pattern ${text} to any of the available network interfaces (${names})`,
   );
 }
 
-function patternOf(text: string): RegExp {
+function compilePattern(text: string): RegExp {
   try {
     return new RegExp(text);
   } catch (error) {
-    throw refused(`--iface-regex is not a valid regular expression: ${errorMessage(error)}`);
+    throw configError(`--iface-regex is not a valid regular expression: ${errorMessage(error)}`);
   }
 }
 
-function byDefault(routes: string | undefined): Found {
+function findByDefaultRoute(routes: string | undefined): InterfaceMatch {
   const name = defaultInterface(routes);
   if (name !== undefined) return { name };
-  throw refused('failed to get default interface: Unable to find default route');
+  throw configError('failed to get default interface: Unable to find default route');
 }
 
-function refuseInterfaces(wanted: readonly string[]): never {
-  const reasons = wanted.map((word) => {
-    const why = 'route ip+net: no such network interface';
-    return `error looking up interface ${word}: ${isIPv4(word) ? 'No interface with given IP found' : why}`;
+function throwInterfacesNotFound(candidates: readonly string[]): never {
+  const reasons = candidates.map((candidate) => {
+    const reason = 'route ip+net: no such network interface';
+    return `error looking up interface ${candidate}: ${isIPv4(candidate) ? 'No interface with given IP found' : reason}`;
   });
-  throw refused(reasons.join('; '));
+  throw configError(reasons.join('; '));
 }
 
-function addressesOf(addresses: Interfaces[string] = []): readonly string[] {
+function ipv4Addresses(addresses: Interfaces[string] = []): readonly string[] {
   return addresses.filter(({ family }) => family === 'IPv4').map(({ address }) => address);
 }
 
-function mtuOf(name: string): number {
+function readMtu(name: string): number {
   try {
     return Number(readFileSync(`/sys/class/net/${name}/mtu`, 'utf8'));
   } catch {
@@ -104,6 +111,6 @@ function mtuOf(name: string): number {
   }
 }
 
-function refused(why: string): FlannelError {
-  return new FlannelError('E_FLANNELD_CONFIG', `Failed to create NetworkManager: ${why}`);
+function configError(reason: string): FlannelError {
+  return new FlannelError('E_FLANNELD_CONFIG', `Failed to create NetworkManager: ${reason}`);
 }

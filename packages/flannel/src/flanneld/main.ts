@@ -26,11 +26,11 @@ function fail(error: unknown): never {
   process.exit(1);
 }
 
-function readOrExit(): FlanneldSettings {
-  const read = readSettings(process.argv.slice(2), process.env);
-  if (read.kind === 'run') return read.settings;
-  process.stderr.write(read.stderr);
-  process.exit(read.code);
+function readSettingsOrExit(): FlanneldSettings {
+  const result = readSettings(process.argv.slice(2), process.env);
+  if (result.kind === 'run') return result.settings;
+  process.stderr.write(result.stderr);
+  process.exit(result.code);
 }
 
 function connect(settings: FlanneldSettings): EtcdClient {
@@ -49,14 +49,14 @@ function connect(settings: FlanneldSettings): EtcdClient {
 }
 
 async function main(): Promise<void> {
-  const settings = readOrExit();
+  const settings = readSettingsOrExit();
   const logger = jsonLogger({
     clock: systemClock,
     write: (line) => process.stderr.write(line),
     enabled: (level) => settings.isVerbose || level !== 'debug',
   });
   for (const text of settings.unheeded) logger.warn(text);
-  const reach = findReach({
+  const external = findReach({
     iface: settings.iface,
     ifaceRegex: settings['iface-regex'],
     publicIp: settings['public-ip'],
@@ -65,12 +65,12 @@ async function main(): Promise<void> {
   // A process node has no network of its own.
   const run = process.env[dialVariable] === undefined ? runProgram : refuseRun;
   const closing = new AbortController();
-  let isLate = false;
-  let removal: string | undefined;
+  let hasTimedOut = false;
+  let cleanupCommand: string | undefined;
   const started = startFlanneld(
     {
       registry,
-      reach,
+      reach: external,
       logger,
       clock: systemClock,
       prng: randomPrng(),
@@ -83,11 +83,11 @@ async function main(): Promise<void> {
       patienceSeconds: settings.patienceSeconds,
       onReady() {
         owner.ready();
-        if (isLate) owner.status('');
-        isLate = false;
+        if (hasTimedOut) owner.status('');
+        hasTimedOut = false;
       },
       onLate() {
-        isLate = true;
+        hasTimedOut = true;
         owner.ready({ keepsStatus: true });
       },
       onChange(text) {
@@ -100,11 +100,11 @@ async function main(): Promise<void> {
   );
   const stop = async (): Promise<void> => {
     logger.info('Exiting...');
-    if (!settings.cleansExit && removal !== undefined) {
+    if (!settings.cleansExit && cleanupCommand !== undefined) {
       // Another flanneld keeps routes that it did not create, even after the node behind them is gone.
-      const what =
+      const message =
         'Routes to other nodes are left in place. Remove them before another flanneld takes over';
-      logger.info(what, { command: removal });
+      logger.info(message, { command: cleanupCommand });
     }
     if (settings.cleansExit) {
       closing.abort();
@@ -118,7 +118,7 @@ async function main(): Promise<void> {
     process.once(name, () => void stop().catch(fail));
   }
   try {
-    ({ removal } = await started);
+    ({ removal: cleanupCommand } = await started);
   } catch (error) {
     if (!closing.signal.aborted) throw error;
   }

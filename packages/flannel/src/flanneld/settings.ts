@@ -49,11 +49,13 @@ const flags = {
   help: [false, 'print this message'],
 } as const satisfies Readonly<Record<string, readonly [string | boolean, string]>>;
 
-type Name = keyof typeof flags;
-type Switch = { [Each in Name]: (typeof flags)[Each][0] extends boolean ? Each : never }[Name];
+type FlagName = keyof typeof flags;
+type BooleanFlagName = {
+  [Key in FlagName]: (typeof flags)[Key][0] extends boolean ? Key : never;
+}[FlagName];
 
 /** The flannel flags that this flanneld does not support, grouped by reason. */
-const refusals = {
+const unsupportedFlagsByReason = {
   'a node can be in only one network': ['networks', 'subnet-dir', 'watch-networks'],
   'each flanneld connects to etcd directly': [
     'listen',
@@ -77,15 +79,24 @@ const refusals = {
   'there is a single log, on stderr': ['log_dir', 'stderrthreshold', 'log_backtrace_at', 'vmodule'],
 } as const;
 
-const missing: ReadonlyMap<string, string> = new Map(
-  Object.entries(refusals).flatMap(([why, names]) => names.map((name) => [name, why] as const)),
+const unsupportedFlags: ReadonlyMap<string, string> = new Map(
+  Object.entries(unsupportedFlagsByReason).flatMap(([reason, names]) =>
+    names.map((name) => [name, reason] as const),
+  ),
 );
 
-const missingSwitches = ['watch-networks', 'kube-subnet-mgr', 'set-node-network-unavailable'];
+const unsupportedBooleanFlags = [
+  'watch-networks',
+  'kube-subnet-mgr',
+  'set-node-network-unavailable',
+];
 
 export type FlanneldSettings = Readonly<
   Record<
-    Exclude<Name, Switch | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'>,
+    Exclude<
+      FlagName,
+      BooleanFlagName | 'v' | 'iptables-resync' | 'config-timeout' | 'config-patience'
+    >,
     string
   >
 > & {
@@ -100,7 +111,7 @@ export type FlanneldSettings = Readonly<
   readonly unheeded: readonly string[];
 };
 
-export type Reading =
+export type SettingsResult =
   | { readonly kind: 'run'; readonly settings: FlanneldSettings }
   | { readonly kind: 'exit'; readonly code: number; readonly stderr: string };
 
@@ -108,19 +119,19 @@ export type Reading =
  * Flags take precedence over FLANNELD_* variables. Throws `FlannelError` E_FLANNELD_CONFIG for
  * invalid settings.
  */
-export function readSettings(words: readonly string[], environment: Environment): Reading {
-  const known = Object.entries(flags).map(([name, [fallback]]) => [name, fallback] as const);
+export function readSettings(args: readonly string[], environment: Environment): SettingsResult {
+  const definitions = Object.entries(flags).map(([name, [fallback]]) => [name, fallback] as const);
   const parsed = parseGoFlags(
-    words,
+    args,
     new Map([
-      ...known.map(([name, fallback]) => {
+      ...definitions.map(([name, fallback]) => {
         return [
           name,
           { boolean: typeof fallback === 'boolean', repeats: name === 'iface' },
         ] as const;
       }),
-      ...[...missing.keys()].map(
-        (name) => [name, { boolean: missingSwitches.includes(name) }] as const,
+      ...[...unsupportedFlags.keys()].map(
+        (name) => [name, { boolean: unsupportedBooleanFlags.includes(name) }] as const,
       ),
     ]),
   );
@@ -129,28 +140,28 @@ export function readSettings(words: readonly string[], environment: Environment)
     return { kind: 'exit', code: 2, stderr: `${goFlagsMessage(parsed.problem)}\n${usage()}` };
   }
   const { values, rest } = parsed.flags;
-  const given = (name: string): string | undefined =>
-    values.get(name) ?? (environment[variableOf(name)] || undefined);
-  const text = (name: Name): string => given(name) ?? String(flags[name][0]);
+  const explicitValue = (name: string): string | undefined =>
+    values.get(name) ?? (environment[toVariableName(name)] || undefined);
+  const text = (name: FlagName): string => explicitValue(name) ?? String(flags[name][0]);
   // A flag overrides a variable, whichever of the two names each uses.
   const timeoutNames = ['config-timeout', 'config-patience'] as const;
   const timeoutName =
     timeoutNames.find((name) => values.has(name)) ?? timeoutNames.find((name) => text(name) !== '');
   const timeout = timeoutName !== undefined && text(timeoutName) !== '' ? timeoutName : undefined;
-  const isOn = (name: Name): boolean => {
+  const readBoolean = (name: FlagName): boolean => {
     const value = parseGoBoolean(text(name));
     if (value !== undefined) return value;
-    throw refused(`${name} is ${JSON.stringify(text(name))}, but must be true or false`);
+    throw configError(`${name} is ${JSON.stringify(text(name))}, but must be true or false`);
   };
-  if (rest.length > 0 || isOn('help')) return { kind: 'exit', code: 0, stderr: usage() };
-  if (isOn('version')) return { kind: 'exit', code: 0, stderr: `${flannelVersion}\n` };
-  if (given('listen') !== undefined && given('remote') !== undefined) {
-    throw refused('--listen and --remote are mutually exclusive');
+  if (rest.length > 0 || readBoolean('help')) return { kind: 'exit', code: 0, stderr: usage() };
+  if (readBoolean('version')) return { kind: 'exit', code: 0, stderr: `${flannelVersion}\n` };
+  if (explicitValue('listen') !== undefined && explicitValue('remote') !== undefined) {
+    throw configError('--listen and --remote are mutually exclusive');
   }
-  for (const [name, why] of missing) {
-    const value = given(name);
+  for (const [name, reason] of unsupportedFlags) {
+    const value = explicitValue(name);
     if (value !== undefined && parseGoBoolean(value) !== false) {
-      throw refused(`--${name} is not supported: ${why}. Remove the flag`);
+      throw configError(`--${name} is not supported: ${reason}. Remove the flag`);
     }
   }
   return {
@@ -168,60 +179,63 @@ export function readSettings(words: readonly string[], environment: Environment)
       'subnet-file': text('subnet-file'),
       'iface-regex': text('iface-regex'),
       'on-change': text('on-change'),
-      ipMasq: isOn('ip-masq'),
-      forwardRules: isOn('iptables-forward-rules'),
-      filterPeriodMs: secondsOf('iptables-resync', text('iptables-resync')) * 1_000,
-      patienceSeconds: timeout === undefined ? undefined : secondsOf(timeout, text(timeout)),
-      cleansExit: isOn('clean-exit'),
+      ipMasq: readBoolean('ip-masq'),
+      forwardRules: readBoolean('iptables-forward-rules'),
+      filterPeriodMs: parseSeconds('iptables-resync', text('iptables-resync')) * 1_000,
+      patienceSeconds: timeout === undefined ? undefined : parseSeconds(timeout, text(timeout)),
+      cleansExit: readBoolean('clean-exit'),
       isVerbose: Number(text('v')) > 0,
-      unheeded: unheededIn(environment, values),
+      unheeded: findIgnoredVariables(environment, values),
     },
   };
 }
 
 /** Variables for the flanneld container image that CoreOS's unit used to run. */
-const ofImage = /^(FLANNEL_(VER|IMG|IMAGE\w*)|RKT_RUN_ARGS|ETCD_SSL_DIR)$/;
+const imageVariablePattern = /^(FLANNEL_(VER|IMG|IMAGE\w*)|RKT_RUN_ARGS|ETCD_SSL_DIR)$/;
 
-function unheededIn(
+function findIgnoredVariables(
   environment: Environment,
-  given: ReadonlyMap<string, string>,
+  flagValues: ReadonlyMap<string, string>,
 ): readonly string[] {
-  const overridden = [...given].flatMap(([name, value]) => {
-    const variable = variableOf(name);
-    const other = environment[variable];
-    const isOther = other !== undefined && other !== '' && other !== value;
-    return isOther ? [`${variable}=${other} is ignored, because --${name}=${value} was given`] : [];
+  const overridden = [...flagValues].flatMap(([name, value]) => {
+    const variable = toVariableName(name);
+    const variableValue = environment[variable];
+    const isOverridden =
+      variableValue !== undefined && variableValue !== '' && variableValue !== value;
+    return isOverridden
+      ? [`${variable}=${variableValue} is ignored, because --${name}=${value} was given`]
+      : [];
   });
-  const images = Object.keys(environment).filter((name) => ofImage.test(name));
+  const imageVariables = Object.keys(environment).filter((name) => imageVariablePattern.test(name));
   return [
     ...overridden,
-    ...images.map(
+    ...imageVariables.map(
       (name) => `${name} is ignored: this flanneld does not run from a container image`,
     ),
   ];
 }
 
-function variableOf(name: string): string {
+function toVariableName(name: string): string {
   return `FLANNELD_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
-function secondsOf(name: Name, text: string): number {
+function parseSeconds(name: FlagName, text: string): number {
   const seconds = Number(text);
   if (Number.isInteger(seconds) && seconds > 0 && seconds <= 86_400) return seconds;
-  throw refused(
+  throw configError(
     `${name} is ${JSON.stringify(text)}, but must be a number of seconds from 1 to 86400`,
   );
 }
 
 function usage(): string {
-  const lines = Object.entries(flags).map(([name, [fallback, what]]) => {
+  const lines = Object.entries(flags).map(([name, [fallback, description]]) => {
     const value =
       typeof fallback === 'boolean' ? (fallback ? '=true' : '') : `=${JSON.stringify(fallback)}`;
-    return `  -${name}${value}: ${what}\n`;
+    return `  -${name}${value}: ${description}\n`;
   });
   return `Usage: flanneld [OPTION]...\n${lines.join('')}`;
 }
 
-function refused(why: string): FlannelError {
-  return new FlannelError('E_FLANNELD_CONFIG', why);
+function configError(reason: string): FlannelError {
+  return new FlannelError('E_FLANNELD_CONFIG', reason);
 }

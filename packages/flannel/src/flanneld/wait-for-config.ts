@@ -8,7 +8,7 @@ import type { LeaseRegistry } from '../lease-registry.js';
 import { parseNetworkConfig } from '../network-config.js';
 import type { NetworkConfig } from '../network-config.js';
 
-const example = '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}';
+const exampleConfig = '{"Network":"10.1.0.0/16","Backend":{"Type":"vxlan"}}';
 
 /** Rejects only if `signal` aborts. */
 export async function waitForConfig(options: {
@@ -23,29 +23,29 @@ export async function waitForConfig(options: {
   readonly onLate?: { readonly afterSeconds: number; readonly call: () => void } | undefined;
   readonly signal: AbortSignal;
 }): Promise<{ readonly config: NetworkConfig; readonly backend: Backend }> {
-  const { registry, open, clock, logger, onWait, onLate, signal } = options;
+  const { registry, open, clock, logger, onWait, onLate: timeout, signal } = options;
   const key = registry.configKey;
-  let told: string | undefined;
-  let seconds = 0;
+  let lastProblem: string | undefined;
+  let waitedSeconds = 0;
   for (;;) {
     try {
-      const config = parse(await registry.readConfig());
+      const config = parseOrReportMissing(await registry.readConfig());
       return { config, backend: await open(config) };
     } catch (error) {
       // Treat all etcd errors as one problem, because their messages vary.
-      const state = error instanceof FlannelError ? error.message : 'etcd request failed';
-      if (state !== told) {
+      const problem = error instanceof FlannelError ? error.message : 'etcd request failed';
+      if (problem !== lastProblem) {
         logger.warn('waiting for the network configuration', {
           key,
           problem: errorMessage(error),
         });
         onWait?.(`waiting for the network configuration: ${errorMessage(error)}`);
       }
-      told = state;
+      lastProblem = problem;
       // etcd errors do not count toward the timeout, because etcd may still be starting.
       if (error instanceof FlannelError) {
-        if (seconds === onLate?.afterSeconds) onLate.call();
-        seconds += 1;
+        if (waitedSeconds === timeout?.afterSeconds) timeout.call();
+        waitedSeconds += 1;
       }
     }
     await clock.sleep(1_000, { signal });
@@ -53,7 +53,7 @@ export async function waitForConfig(options: {
 }
 
 /** Throws FlannelError E_NETWORK_CONFIG. */
-function parse(text: string | undefined): NetworkConfig {
+function parseOrReportMissing(text: string | undefined): NetworkConfig {
   if (text !== undefined) return parseNetworkConfig(text);
-  throw new FlannelError('E_NETWORK_CONFIG', `none is set. Set one, such as ${example}`);
+  throw new FlannelError('E_NETWORK_CONFIG', `none is set. Set one, such as ${exampleConfig}`);
 }

@@ -26,7 +26,7 @@ OPTIONS:
 
 /** Returns the exit code. */
 export function runMkDockerOpts(
-  words: readonly string[],
+  args: readonly string[],
   io: {
     readonly environment: Readonly<Record<string, string | undefined>>;
     readonly stderr: (text: string) => void;
@@ -34,7 +34,7 @@ export function runMkDockerOpts(
 ): number {
   try {
     const { values } = parseArgs({
-      args: [...words],
+      args: [...args],
       options: {
         env: { type: 'string', short: 'f', default: '/run/flannel/subnet.env' },
         docker: { type: 'string', short: 'd', default: '/run/docker_opts.env' },

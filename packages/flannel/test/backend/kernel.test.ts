@@ -4,21 +4,21 @@ import { runProgram } from '../../src/backend/run.js';
 import type { Run } from '../../src/backend/run.js';
 import { FlannelError } from '../../src/errors.js';
 
-const wanted = {
+const desired = {
   entries: ['route 10.1.2.0/24 via 10.9.0.2 dev eth0', 'route 10.1.3.0/24 via 10.0.0.3 dev eth0'],
 };
 
 it('reports a failed command with its reason and advice, and still runs the later ones', async () => {
   const commands: (readonly string[])[] = [];
-  const run: Run = async (words, input = []) => {
-    if (words.includes('-json')) return Promise.resolve('[]\n[]\n[]\n');
-    commands.push([...words, ...input]);
+  const run: Run = async (argv, input = []) => {
+    if (argv.includes('-json')) return Promise.resolve('[]\n[]\n[]\n');
+    commands.push([...argv, ...input]);
     return Promise.reject(
       new FlannelError('E_PROGRAM', 'Error: Nexthop has invalid gateway.\nCommand failed -:1'),
     );
   };
 
-  await expect(wire(run, () => wanted)).rejects.toThrow(
+  await expect(wire(run, () => desired)).rejects.toThrow(
     expect.objectContaining({
       code: 'E_PROGRAM',
       message:

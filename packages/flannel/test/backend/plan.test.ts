@@ -10,10 +10,10 @@ import { leaseText, readLease } from '../../src/lease.js';
 import type { Lease } from '../../src/lease.js';
 import { parseSubnet } from '../../src/subnet.js';
 
-const reach: Reach = { publicIp: '10.0.0.1', address: '10.0.0.1', iface: 'eth0', mtu: 1_500 };
-const own = parseSubnet('10.1.1.0/24') ?? { first: 0, length: 0 };
+const external: Reach = { publicIp: '10.0.0.1', address: '10.0.0.1', iface: 'eth0', mtu: 1_500 };
+const localSubnet = parseSubnet('10.1.1.0/24') ?? { first: 0, length: 0 };
 
-const leaseOf = (name: string, value: string): readonly Lease[] => {
+const makeLeases = (name: string, value: string): readonly Lease[] => {
   const lease = readLease({
     key: `/subnets/${name}`,
     value,
@@ -27,18 +27,18 @@ const leaseOf = (name: string, value: string): readonly Lease[] => {
   return lease === undefined ? [] : [lease];
 };
 
-const none: Present = { devices: [], entries: [] };
+const emptyKernel: Present = { devices: [], entries: [] };
 
 /** Returns the state of a kernel that already matches what the backend needs. */
-const presentWith = (backend: Backend, others: readonly Lease[]): Present => {
-  const { device, entries } = backend.wiring(own, others);
+const kernelStateFor = (backend: Backend, otherLeases: readonly Lease[]): Present => {
+  const { device, entries } = backend.wiring(localSubnet, otherLeases);
   const flags = { isOwn: true, isUp: true, learns: false };
   return { devices: device ? [{ ...device, ...flags }] : [], entries };
 };
 
 describe('host-gw', () => {
-  const backend = hostGw(reach);
-  const two = leaseOf('10.1.2.0-24', '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}');
+  const backend = hostGw(external);
+  const node2Leases = makeLeases('10.1.2.0-24', '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}');
 
   it('publishes the same lease value as flannel', () => {
     expect(leaseText({ publicIp: '10.209.0.1', backend: backend.note })).toBe(
@@ -48,26 +48,32 @@ describe('host-gw', () => {
   });
 
   it('adds a route for each node, and changes only what differs', () => {
-    const wanted = backend.wiring(own, two);
-    expect(planWiring(wanted, none)).toEqual({
+    const desired = backend.wiring(localSubnet, node2Leases);
+    expect(planWiring(desired, emptyKernel)).toEqual({
       ip: ['route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168'],
       bridge: [],
     });
-    expect(planWiring(wanted, presentWith(backend, two))).toEqual({ ip: [], bridge: [] });
+    expect(planWiring(desired, kernelStateFor(backend, node2Leases))).toEqual({
+      ip: [],
+      bridge: [],
+    });
   });
 
   it('replaces the route of a subnet with a new holder, and deletes the route of a removed lease', () => {
-    const before = leaseOf('10.1.2.0-24', '{"PublicIP":"10.0.0.9","BackendType":"host-gw"}');
-    const three = leaseOf('10.1.3.0-24', '{"PublicIP":"10.0.0.3","BackendType":"host-gw"}');
-    const present = presentWith(backend, [...before, ...three]);
-    expect(planWiring(backend.wiring(own, two), present).ip).toEqual([
+    const oldLeases = makeLeases('10.1.2.0-24', '{"PublicIP":"10.0.0.9","BackendType":"host-gw"}');
+    const node3Leases = makeLeases(
+      '10.1.3.0-24',
+      '{"PublicIP":"10.0.0.3","BackendType":"host-gw"}',
+    );
+    const current = kernelStateFor(backend, [...oldLeases, ...node3Leases]);
+    expect(planWiring(backend.wiring(localSubnet, node2Leases), current).ip).toEqual([
       'route del 10.1.3.0/24 via 10.0.0.3 dev eth0 proto 168',
       'route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168',
     ]);
   });
 
   it('rejects a node behind a NAT', () => {
-    expect(() => hostGw({ ...reach, publicIp: '192.0.2.1' })).toThrow(
+    expect(() => hostGw({ ...external, publicIp: '192.0.2.1' })).toThrow(
       expect.objectContaining({
         code: 'E_BACKEND',
         message:
@@ -79,10 +85,10 @@ describe('host-gw', () => {
 });
 
 describe('vxlan', () => {
-  const backend = vxlan({ backendOptions: new Map() }, reach);
-  const note = (mac: string): string =>
+  const backend = vxlan({ backendOptions: new Map() }, external);
+  const leaseValue = (mac: string): string =>
     `{"PublicIP":"10.0.0.2","BackendType":"vxlan","BackendData":{"VtepMAC":"${mac}"}}`;
-  const two = leaseOf('10.1.2.0-24', note('aa:67:33:04:55:C2'));
+  const node2Leases = makeLeases('10.1.2.0-24', leaseValue('aa:67:33:04:55:C2'));
 
   it('publishes the same lease value as flannel', () => {
     expect(leaseText({ publicIp: '10.0.0.1', backend: backend.note, nodeId: 'a' })).toBe(
@@ -92,8 +98,8 @@ describe('vxlan', () => {
   });
 
   it('creates the device, and a route, neighbor and FDB entry for each node', () => {
-    const wanted = backend.wiring(own, two);
-    expect(planWiring(wanted, none)).toEqual({
+    const desired = backend.wiring(localSubnet, node2Leases);
+    expect(planWiring(desired, emptyKernel)).toEqual({
       ip: [
         'link add flannel.1 address 0e:f1:0a:00:00:01 mtu 1450 type vxlan id 1 dev eth0 local 10.0.0.1 dstport 8472 nolearning',
         'link set dev flannel.1 alias corral-flanneld up',
@@ -103,16 +109,25 @@ describe('vxlan', () => {
       ],
       bridge: ['fdb replace aa:67:33:04:55:c2 dst 10.0.0.2 dev flannel.1 self permanent'],
     });
-    expect(planWiring(wanted, presentWith(backend, two))).toEqual({ ip: [], bridge: [] });
+    expect(planWiring(desired, kernelStateFor(backend, node2Leases))).toEqual({
+      ip: [],
+      bridge: [],
+    });
   });
 
   it('bypasses the tunnel for nodes on the local network with DirectRouting', () => {
     const direct = vxlan(
       { backendOptions: new Map([['directrouting', true]]) },
-      { ...reach, network: parseSubnet('10.0.0.0/24') },
+      { ...external, network: parseSubnet('10.0.0.0/24') },
     );
-    const far = leaseOf('10.1.3.0-24', note('aa:67:33:04:55:c3').replace('10.0.0.2', '10.0.9.3'));
-    const { ip, bridge } = planWiring(direct.wiring(own, [...two, ...far]), none);
+    const remoteLeases = makeLeases(
+      '10.1.3.0-24',
+      leaseValue('aa:67:33:04:55:c3').replace('10.0.0.2', '10.0.9.3'),
+    );
+    const { ip, bridge } = planWiring(
+      direct.wiring(localSubnet, [...node2Leases, ...remoteLeases]),
+      emptyKernel,
+    );
     expect(ip.filter((line) => /^(route|neigh)/.test(line))).toEqual([
       'route replace 10.1.2.0/24 via 10.0.0.2 dev eth0 proto 168',
       'neigh replace 10.1.3.0 lladdr aa:67:33:04:55:c3 dev flannel.1 nud permanent',
@@ -122,43 +137,57 @@ describe('vxlan', () => {
   });
 
   it('ignores a lease whose invalid MAC would inject a command', () => {
-    const bad = leaseOf('10.1.2.0-24', note('aa\\nlink del eth0'));
-    expect(backend.wiring(own, bad)).toEqual(backend.wiring(own, []));
+    const maliciousLeases = makeLeases('10.1.2.0-24', leaseValue('aa\\nlink del eth0'));
+    expect(backend.wiring(localSubnet, maliciousLeases)).toEqual(backend.wiring(localSubnet, []));
   });
 
   it('recreates the device and all its entries when a fixed setting changes', () => {
-    const other = vxlan({ backendOptions: new Map([['port', 4_789]]) }, reach);
-    const { ip, bridge } = planWiring(other.wiring(own, two), presentWith(backend, two));
+    const otherPortBackend = vxlan({ backendOptions: new Map([['port', 4_789]]) }, external);
+    const { ip, bridge } = planWiring(
+      otherPortBackend.wiring(localSubnet, node2Leases),
+      kernelStateFor(backend, node2Leases),
+    );
     expect([ip[0], ip.length, bridge.length]).toEqual(['link del dev flannel.1', 6, 1]);
   });
 
   it('adopts the device of another flanneld and keeps its MAC', () => {
     const mac = 'aa:67:33:04:55:c2';
-    const { devices } = presentWith(backend, []);
-    const present = devices.map((device) => ({ ...device, isOwn: false, mac }));
-    const next = vxlan({ backendOptions: new Map() }, reach, present);
-    const moved = vxlan({ backendOptions: new Map() }, { ...reach, address: '10.0.0.9' }, present);
+    const { devices } = kernelStateFor(backend, []);
+    const current = devices.map((device) => ({ ...device, isOwn: false, mac }));
+    const successor = vxlan({ backendOptions: new Map() }, external, current);
+    const moved = vxlan(
+      { backendOptions: new Map() },
+      { ...external, address: '10.0.0.9' },
+      current,
+    );
 
-    expect(next.note).toEqual({ type: 'vxlan', data: { VtepMAC: mac } });
-    expect(planWiring(next.wiring(own, []), { devices: present, entries: [] }).ip[0]).toBe(
-      `link set dev flannel.1 address ${mac} mtu 1450 alias corral-flanneld up`,
-    );
-    expect(planWiring(moved.wiring(own, []), { devices: present, entries: [] }).ip[1]).toContain(
-      `link add flannel.1 address ${mac} `,
-    );
+    expect(successor.note).toEqual({ type: 'vxlan', data: { VtepMAC: mac } });
+    expect(
+      planWiring(successor.wiring(localSubnet, []), { devices: current, entries: [] }).ip[0],
+    ).toBe(`link set dev flannel.1 address ${mac} mtu 1450 alias corral-flanneld up`);
+    expect(
+      planWiring(moved.wiring(localSubnet, []), { devices: current, entries: [] }).ip[1],
+    ).toContain(`link add flannel.1 address ${mac} `);
   });
 
   it('derives a new MAC when its own device encodes an earlier public IP', () => {
-    const { devices } = presentWith(backend, []);
-    const moved = vxlan({ backendOptions: new Map() }, { ...reach, publicIp: '10.0.0.9' }, devices);
+    const { devices } = kernelStateFor(backend, []);
+    const moved = vxlan(
+      { backendOptions: new Map() },
+      { ...external, publicIp: '10.0.0.9' },
+      devices,
+    );
 
     expect(moved.device?.mac).toBe('0e:f1:0a:00:00:09');
   });
 
   it('replaces host-gw without leaving a stale route', () => {
     const text = '{"PublicIP":"10.0.0.2","BackendType":"host-gw"}';
-    const before = [...leaseOf('10.1.2.0-24', text), ...leaseOf('10.1.3.0-24', text)];
-    const { ip } = planWiring(backend.wiring(own, two), presentWith(hostGw(reach), before));
+    const oldLeases = [...makeLeases('10.1.2.0-24', text), ...makeLeases('10.1.3.0-24', text)];
+    const { ip } = planWiring(
+      backend.wiring(localSubnet, node2Leases),
+      kernelStateFor(hostGw(external), oldLeases),
+    );
     expect(ip.filter((line) => line.startsWith('route'))).toEqual([
       'route del 10.1.3.0/24 via 10.0.0.2 dev eth0 proto 168',
       'route replace 10.1.2.0/24 via 10.1.2.0 dev flannel.1 onlink proto 168',
@@ -166,14 +195,14 @@ describe('vxlan', () => {
   });
 
   it('removes only its own device on cleanup', () => {
-    const present = presentWith(backend, two);
-    const foreign = present.devices.map((device) => ({
+    const current = kernelStateFor(backend, node2Leases);
+    const foreign = current.devices.map((device) => ({
       ...device,
       name: 'flannel.9',
       isOwn: false,
     }));
-    const devices = [...present.devices, ...foreign];
-    expect(planWiring(noWiring, { ...present, devices })).toEqual({
+    const devices = [...current.devices, ...foreign];
+    expect(planWiring(noWiring, { ...current, devices })).toEqual({
       ip: ['link del dev flannel.1'],
       bridge: [],
     });
@@ -184,12 +213,12 @@ describe('vxlan', () => {
     [{ directrouting: 'yes' }, 'Backend.DirectRouting is "yes", but must be true or false'],
     [{ port: 65_536 }, 'Backend.Port is 65536, but must be a number from 0 to 65535'],
   ])('rejects %j', (options, message) => {
-    expect(() => vxlan({ backendOptions: new Map(Object.entries(options)) }, reach)).toThrow(
+    expect(() => vxlan({ backendOptions: new Map(Object.entries(options)) }, external)).toThrow(
       expect.objectContaining({ code: 'E_NETWORK_CONFIG', message }),
     );
   });
 });
 
 it("parses an empty state from a kernel without flanneld's entries", () => {
-  expect(readPresent('[]\n[]\n[]\n', '')).toEqual(none);
+  expect(readPresent('[]\n[]\n[]\n', '')).toEqual(emptyKernel);
 });

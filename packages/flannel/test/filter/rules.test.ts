@@ -4,7 +4,7 @@ import { planFilter } from '../../src/filter/rules.js';
 import { FlannelError } from '../../src/errors.js';
 import { parseSubnet } from '../../src/subnet.js';
 
-const needs = {
+const settings = {
   network: parseSubnet('10.1.0.0/16') ?? { first: 0, length: 0 },
   own: parseSubnet('10.1.2.0/24') ?? { first: 0, length: 0 },
   masquerades: true,
@@ -37,7 +37,7 @@ const savedRules = (table: string): readonly string[] => {
 
 describe('planFilter', () => {
   it("adds missing rules ahead of other programs' rules", () => {
-    expect(planFilter(needs, '')).toEqual([
+    expect(planFilter(settings, '')).toEqual([
       '*nat',
       ':CORRAL-FLANNEL - [0:0]',
       ...savedRules('nat'),
@@ -52,30 +52,30 @@ describe('planFilter', () => {
   });
 
   it("inserts its jump after a node's link faults", () => {
-    const cut =
+    const withFaultChains =
       '*filter\n-A FORWARD -j CORRAL-IN\n-A FORWARD -j CORRAL\n-A FORWARD -j MINE\nCOMMIT\n';
 
-    expect(planFilter(needs, cut)).toContain('-I FORWARD 3 -j CORRAL-FLANNEL');
+    expect(planFilter(settings, withFaultChains)).toContain('-I FORWARD 3 -j CORRAL-FLANNEL');
   });
 
   it('changes nothing when all rules are in place', () => {
-    expect(planFilter(needs, saved)).toEqual([]);
+    expect(planFilter(settings, saved)).toEqual([]);
   });
 
   it('restores only the table that lacks a rule', () => {
-    const lacking = saved.replace(/-A CORRAL-FLANNEL -d .*\n/, '');
-    expect(planFilter(needs, lacking)).toEqual([
+    const withMissingRule = saved.replace(/-A CORRAL-FLANNEL -d .*\n/, '');
+    expect(planFilter(settings, withMissingRule)).toEqual([
       '*filter',
       ':CORRAL-FLANNEL - [0:0]',
       ...savedRules('filter'),
       'COMMIT',
     ]);
-    const unused = saved.replace('-A POSTROUTING -j CORRAL-FLANNEL\n', '');
-    expect(planFilter(needs, unused)).toContain('-I POSTROUTING -j CORRAL-FLANNEL');
+    const withoutJump = saved.replace('-A POSTROUTING -j CORRAL-FLANNEL\n', '');
+    expect(planFilter(settings, withoutJump)).toContain('-I POSTROUTING -j CORRAL-FLANNEL');
   });
 
   it('removes the rules that are no longer needed', () => {
-    expect(planFilter({ ...needs, masquerades: false }, saved)).toEqual([
+    expect(planFilter({ ...settings, masquerades: false }, saved)).toEqual([
       '*nat',
       '-D POSTROUTING -j CORRAL-FLANNEL',
       '-F CORRAL-FLANNEL',
@@ -88,11 +88,11 @@ describe('planFilter', () => {
 });
 
 it('requires iptables only for masquerading', async () => {
-  const missing = new FlannelError('E_NO_PROGRAM', 'iptables-save was not found');
-  const run = (): Promise<string> => Promise.reject(missing);
+  const missingProgramError = new FlannelError('E_NO_PROGRAM', 'iptables-save was not found');
+  const run = (): Promise<string> => Promise.reject(missingProgramError);
 
-  await filterPackets(run, { ...needs, masquerades: false });
-  await expect(filterPackets(run, needs)).rejects.toBe(missing);
+  await filterPackets(run, { ...settings, masquerades: false });
+  await expect(filterPackets(run, settings)).rejects.toBe(missingProgramError);
   await expect(checkMasquerading(run)).rejects.toThrow(
     'failed to set up IP Masquerade. iptables was not found. Install it, or remove --ip-masq',
   );

@@ -13,15 +13,15 @@ import { useStore } from '../support/network.js';
 const client = useStore();
 const bin = join(import.meta.dirname, '../../bin');
 const timeout = { timeout: 20_000 };
-const config = '/coreos.com/network/config';
+const configKey = '/coreos.com/network/config';
 
-let folder: string;
+let dir: string;
 type Child = ChildProcessByStdio<null, null, Readable>;
 const children: Child[] = [];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'corral-flanneld-'));
-  writeFileSync(join(folder, 'systemd-notify'), `#!/bin/sh\necho "$@" >>${folder}/notified\n`, {
+  dir = mkdtempSync(join(tmpdir(), 'corral-flanneld-'));
+  writeFileSync(join(dir, 'systemd-notify'), `#!/bin/sh\necho "$@" >>${dir}/notified\n`, {
     mode: 0o755,
   });
 });
@@ -32,16 +32,16 @@ afterEach(async () => {
     child.kill('SIGKILL');
     await exited;
   }
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
-function start(name: string, ...words: readonly string[]): Child {
-  const child = spawn(process.execPath, [join(bin, `${name}.js`), ...words], {
+function start(name: string, ...args: readonly string[]): Child {
+  const child = spawn(process.execPath, [join(bin, `${name}.js`), ...args], {
     env: {
-      PATH: `${folder}:/bin`,
-      NOTIFY_SOCKET: join(folder, 'notify'),
+      PATH: `${dir}:/bin`,
+      NOTIFY_SOCKET: join(dir, 'notify'),
       FLANNELD_ETCD_ENDPOINTS: client().endpoints.join(','),
-      FLANNELD_SUBNET_FILE: join(folder, 'run/subnet.env'),
+      FLANNELD_SUBNET_FILE: join(dir, 'run/subnet.env'),
     },
     stdio: ['ignore', 'ignore', 'pipe'],
   });
@@ -51,47 +51,47 @@ function start(name: string, ...words: readonly string[]): Child {
 
 it('waits for a configuration, logs each problem once, and reports ready with its subnet', async () => {
   let log = '';
-  mkdirSync(join(folder, 'run'));
-  writeFileSync(join(folder, 'run/subnet.env'), 'FLANNEL_SUBNET=10.9.0.1/24\n');
-  const changed = join(folder, 'changed');
+  mkdirSync(join(dir, 'run'));
+  writeFileSync(join(dir, 'run/subnet.env'), 'FLANNEL_SUBNET=10.9.0.1/24\n');
+  const changeMarkerPath = join(dir, 'changed');
   const child = start(
     'flanneld',
     '--iface=lo',
     '--public-ip=10.0.0.1',
-    `--on-change=echo $FLANNEL_SUBNET >${changed}`,
+    `--on-change=echo $FLANNEL_SUBNET >${changeMarkerPath}`,
   );
-  child.stderr.setEncoding('utf8').on('data', (part: string) => (log += part));
+  child.stderr.setEncoding('utf8').on('data', (chunk: string) => (log += chunk));
   await vi.waitFor(() => expect(log).toContain('none is set. Set one, such as'), timeout);
-  await client().keys.set(config, '{Network}');
+  await client().keys.set(configKey, '{Network}');
   await vi.waitFor(() => expect(log).toContain('it is not valid JSON'), timeout);
-  await client().keys.set(config, '{"Network":"10.1.0.0/24","Backend":{"Type":"udp"}}');
+  await client().keys.set(configKey, '{"Network":"10.1.0.0/24","Backend":{"Type":"udp"}}');
   await vi.waitFor(() => expect(log).toContain('unknown backend type: udp'), timeout);
 
-  await client().keys.set(config, '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
+  await client().keys.set(configKey, '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
   await vi.waitFor(() => {
-    expect(readFileSync(join(folder, 'notified'), 'utf8')).toMatch(
+    expect(readFileSync(join(dir, 'notified'), 'utf8')).toMatch(
       /^--status=waiting for the network configuration: none is set\. [^]*\n--ready --status=\n$/,
     );
-    expect(readFileSync(changed, 'utf8')).toBe('10.1.0.129/25\n');
+    expect(readFileSync(changeMarkerPath, 'utf8')).toBe('10.1.0.129/25\n');
   }, timeout);
-  const options = start(
+  const mkDockerOpts = start(
     'mk-docker-opts',
     '-f',
-    join(folder, 'run/subnet.env'),
+    join(dir, 'run/subnet.env'),
     '-ic',
     '-d',
-    join(folder, 'docker'),
+    join(dir, 'docker'),
   );
-  expect(await once(options, 'exit')).toEqual([0, null]);
+  expect(await once(mkDockerOpts, 'exit')).toEqual([0, null]);
   const exited = once(child, 'exit');
   child.kill('SIGTERM');
 
   expect(await exited).toEqual([0, null]);
-  expect(readFileSync(join(folder, 'run/subnet.env'), 'utf8')).toBe(
+  expect(readFileSync(join(dir, 'run/subnet.env'), 'utf8')).toBe(
     'FLANNEL_NETWORK=10.1.0.0/24\nFLANNEL_SUBNET=10.1.0.129/25\n' +
       `FLANNEL_MTU=${readFileSync('/sys/class/net/lo/mtu', 'utf8')}FLANNEL_IPMASQ=false\n`,
   );
-  expect(readFileSync(join(folder, 'docker'), 'utf8')).toMatch(
+  expect(readFileSync(join(dir, 'docker'), 'utf8')).toMatch(
     /^DOCKER_OPT_BIP="--bip=10\.1\.0\.129\/25"\n[^]*DOCKER_OPTS=" --bip=/,
   );
   const lease = await client().keys.get('/coreos.com/network/subnets/10.1.0.128-25');
@@ -105,38 +105,38 @@ it('waits for a configuration, logs each problem once, and reports ready with it
 });
 
 it('reports ready after the configuration timeout, and runs --on-change for the first subnet', async () => {
-  const changed = join(folder, 'changed');
-  const notes = (): string => readFileSync(join(folder, 'notified'), 'utf8');
+  const changeMarkerPath = join(dir, 'changed');
+  const readNotifications = (): string => readFileSync(join(dir, 'notified'), 'utf8');
   start(
     'flanneld',
     '--iface=lo',
     '--public-ip=10.0.0.9',
     '--etcd-prefix=/late',
     '--config-patience=1',
-    `--on-change=echo $FLANNEL_SUBNET >${changed}`,
+    `--on-change=echo $FLANNEL_SUBNET >${changeMarkerPath}`,
   );
-  await vi.waitFor(() => expect(notes()).toMatch(/^--ready$/m), timeout);
-  expect(notes()).toMatch(/^--status=waiting for the network configuration/m);
+  await vi.waitFor(() => expect(readNotifications()).toMatch(/^--ready$/m), timeout);
+  expect(readNotifications()).toMatch(/^--status=waiting for the network configuration/m);
 
   await client().keys.set('/late/config', '{"Network":"10.1.0.0/24","Backend":{"Type":"alloc"}}');
 
   await vi.waitFor(() => {
-    expect(readFileSync(changed, 'utf8')).toBe('10.1.0.129/25\n');
-    expect(notes()).toMatch(/\n--status=\n$/);
+    expect(readFileSync(changeMarkerPath, 'utf8')).toBe('10.1.0.129/25\n');
+    expect(readNotifications()).toMatch(/\n--status=\n$/);
   }, timeout);
 });
 
 it('exits with 1 and a reason when flanneld or mk-docker-opts cannot run', async () => {
   const daemon = start('flanneld', '--iface=nope');
-  const options = start('mk-docker-opts', '-f', join(folder, 'none'));
-  const ends = Promise.all([daemon, options].map((child) => once(child, 'exit')));
-  const texts = [daemon, options].map((child) => text(child.stderr));
+  const mkDockerOpts = start('mk-docker-opts', '-f', join(dir, 'none'));
+  const exits = Promise.all([daemon, mkDockerOpts].map((child) => once(child, 'exit')));
+  const errorOutputs = [daemon, mkDockerOpts].map((child) => text(child.stderr));
 
-  expect(await ends).toEqual([
+  expect(await exits).toEqual([
     [1, null],
     [1, null],
   ]);
-  expect(await Promise.all(texts)).toEqual([
+  expect(await Promise.all(errorOutputs)).toEqual([
     'Failed to create NetworkManager: error looking up interface nope: route ip+net: no such network interface\n',
     expect.stringMatching(
       /^mk-docker-opts: .*none does not exist\. flanneld writes it once this machine has a subnet\n$/,

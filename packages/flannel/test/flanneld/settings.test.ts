@@ -7,8 +7,8 @@ import { parseSubnet } from '../../src/subnet.js';
 describe('readSettings', () => {
   it('prefers flags to environment variables', () => {
     const environment = { FLANNELD_IFACE: 'eth1', FLANNELD_PUBLIC_IP: '10.0.0.1', FLANNELD_V: '' };
-    const words = ['--iface=eth0', '-etcd-prefix', '/x', '-ip-masq'];
-    expect(readSettings(words, environment)).toMatchObject({
+    const args = ['--iface=eth0', '-etcd-prefix', '/x', '-ip-masq'];
+    expect(readSettings(args, environment)).toMatchObject({
       kind: 'run',
       settings: {
         iface: 'eth0',
@@ -29,8 +29,8 @@ describe('readSettings', () => {
     [['--config-timeout=5'], { FLANNELD_CONFIG_PATIENCE: '3' }],
     [['--config-patience=5'], { FLANNELD_CONFIG_TIMEOUT: '3' }],
     [[], { FLANNELD_CONFIG_TIMEOUT: '5', FLANNELD_CONFIG_PATIENCE: '3' }],
-  ])('accepts both names of the configuration timeout: %j %j', (words, environment) => {
-    expect(readSettings(words, environment)).toMatchObject({ settings: { patienceSeconds: 5 } });
+  ])('accepts both names of the configuration timeout: %j %j', (args, environment) => {
+    expect(readSettings(args, environment)).toMatchObject({ settings: { patienceSeconds: 5 } });
   });
 
   it('warns about variables that have no effect', () => {
@@ -41,9 +41,9 @@ describe('readSettings', () => {
       FLANNEL_OPTS: '--ip-masq=true',
       FLANNELD_ETCD_PREFIX: '/x',
     };
-    const reading = readSettings(['--ip-masq=true', '--iface=eth0'], environment);
+    const result = readSettings(['--ip-masq=true', '--iface=eth0'], environment);
 
-    expect(reading).toMatchObject({
+    expect(result).toMatchObject({
       settings: {
         unheeded: [
           'FLANNELD_IP_MASQ=false is ignored, because --ip-masq=true was given',
@@ -59,8 +59,8 @@ describe('readSettings', () => {
     [['words'], 0, /^Usage/],
     [['-version'], 0, /^0\.6\.2\n$/],
     [['-nope'], 2, /^flag provided but not defined: -nope\nUsage/],
-  ])('exits for %j', (words, code, stderr) => {
-    expect(readSettings(words, {})).toEqual({
+  ])('exits for %j', (args, code, stderr) => {
+    expect(readSettings(args, {})).toEqual({
       kind: 'exit',
       code,
       stderr: expect.stringMatching(stderr) as string,
@@ -82,18 +82,21 @@ describe('readSettings', () => {
       ['-kube-subnet-mgr'],
       '--kube-subnet-mgr is not supported: leases and configuration are stored in etcd. Remove the flag',
     ],
-  ])('rejects %j with a reason', (words, message) => {
-    expect(() => readSettings(words, { FLANNELD_WATCH_NETWORKS: 'false' })).toThrow(
+  ])('rejects %j with a reason', (args, message) => {
+    expect(() => readSettings(args, { FLANNELD_WATCH_NETWORKS: 'false' })).toThrow(
       expect.objectContaining({ code: 'E_FLANNELD_CONFIG', message }),
     );
   });
 });
 
 describe('findExternalInterface', () => {
-  const at = (address: string, family = 'IPv4'): NetworkInterfaceInfo =>
+  const addressInfo = (address: string, family = 'IPv4'): NetworkInterfaceInfo =>
     ({ address, family, cidr: `${address}/24` }) as NetworkInterfaceInfo;
   const machine = {
-    interfaces: { none0: [at('fe80::1', 'IPv6')], own0: [at('10.0.0.1'), at('10.0.0.2')] },
+    interfaces: {
+      none0: [addressInfo('fe80::1', 'IPv6')],
+      own0: [addressInfo('10.0.0.1'), addressInfo('10.0.0.2')],
+    },
     routes: 'Iface\tDestination\nown0\t00000000\n',
   };
 
@@ -118,9 +121,9 @@ describe('findExternalInterface', () => {
     ['10.9.9.9', '', 'error looking up interface 10.9.9.9: No interface with given IP found'],
     ['none0', '', 'failed to find IPv4 address for interface none0'],
     ['own0', 'here', 'invalid public IP address: here'],
-  ])('rejects --iface=%s --public-ip=%s', (iface, publicIp, why) => {
+  ])('rejects --iface=%s --public-ip=%s', (iface, publicIp, message) => {
     expect(() => findReach({ iface, publicIp }, machine)).toThrow(
-      `Failed to create NetworkManager: ${why}`,
+      `Failed to create NetworkManager: ${message}`,
     );
   });
 
@@ -137,8 +140,8 @@ describe('findExternalInterface', () => {
       'Could not match pattern ^eth to any of the available network interfaces (none0, own0)',
     ],
     ['(', '--iface-regex is not a valid regular expression: '],
-  ])('rejects --iface-regex=%s', (ifaceRegex, why) => {
-    expect(() => findReach({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(why);
+  ])('rejects --iface-regex=%s', (ifaceRegex, message) => {
+    expect(() => findReach({ iface: '', ifaceRegex, publicIp: '' }, machine)).toThrow(message);
   });
 
   it('fails without a default route', () => {

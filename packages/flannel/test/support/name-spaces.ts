@@ -8,16 +8,16 @@ import { promisify } from 'node:util';
 import { tellNotTested } from '@corral/kit/testing';
 
 /** Whether this machine allows network namespaces. If not, reports `feature` as untested, with the reason. */
-export function hasNameSpaces(what: string): boolean {
-  const tried = spawnSync('unshare', [
+export function hasNameSpaces(feature: string): boolean {
+  const probe = spawnSync('unshare', [
     '-nm',
     'sh',
     '-c',
     'mount -t sysfs none /sys && ip link && bridge link && iptables-save',
   ]);
-  if (tried.status === 0) return true;
-  const why = tried.error?.message ?? tried.stderr.toString().trim();
-  tellNotTested(`not tested: ${what}, since this machine does not allow namespaces: ${why}`);
+  if (probe.status === 0) return true;
+  const reason = probe.error?.message ?? probe.stderr.toString().trim();
+  tellNotTested(`not tested: ${feature}, since this machine does not allow namespaces: ${reason}`);
   return false;
 }
 
@@ -44,10 +44,10 @@ export class NameSpace implements AsyncDisposable {
   }
 
   start(
-    words: readonly string[],
+    argv: readonly string[],
     environment: NodeJS.ProcessEnv = {},
   ): ChildProcessByStdio<null, Readable, Readable> {
-    const child = spawn('nsenter', this.#inside(words), {
+    const child = spawn('nsenter', this.#nsenterArgs(argv), {
       env: { PATH: process.env['PATH'], ...environment },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -56,8 +56,8 @@ export class NameSpace implements AsyncDisposable {
   }
 
   /** Runs a command in the namespace and returns its output. */
-  async run(...words: readonly string[]): Promise<string> {
-    return (await promisify(execFile)('nsenter', this.#inside(words))).stdout;
+  async run(...argv: readonly string[]): Promise<string> {
+    return (await promisify(execFile)('nsenter', this.#nsenterArgs(argv))).stdout;
   }
 
   /** Runs several `ip` commands as a batch. */
@@ -66,16 +66,16 @@ export class NameSpace implements AsyncDisposable {
   }
 
   /** Connects this namespace to `other` with a veth pair. `peerName` is the interface's name in `other`. */
-  async connect(own: string, other: NameSpace, name: string): Promise<void> {
-    await this.ip(`link add ${own} type veth peer name ${name} netns ${other.pid}`);
+  async connect(localName: string, other: NameSpace, peerName: string): Promise<void> {
+    await this.ip(`link add ${localName} type veth peer name ${peerName} netns ${other.pid}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const child of [...this.#children, this.#holder]) await end(child);
   }
 
-  #inside(words: readonly string[]): string[] {
-    return ['-n', '-m', '-t', String(this.pid), '--', ...words];
+  #nsenterArgs(argv: readonly string[]): string[] {
+    return ['-n', '-m', '-t', String(this.pid), '--', ...argv];
   }
 }
 

@@ -23,18 +23,18 @@ export function useStore(): () => EtcdClient {
   return () => store.client;
 }
 
-type Around = (send: () => Promise<unknown>, method: string, key: string) => Promise<unknown>;
+type Interceptor = (send: () => Promise<unknown>, method: string, key: string) => Promise<unknown>;
 
 /** Returns a client whose key requests pass through `interceptor`. */
 export function intercepted(
   client: EtcdClient,
-  around: Around,
+  interceptor: Interceptor,
 ): Pick<EtcdClient, 'keys' | 'watch'> {
   const keys = new Proxy(client.keys, {
     get: (target, name) => {
-      const method = Reflect.get(target, name) as (...words: unknown[]) => Promise<unknown>;
-      return (...words: unknown[]) => {
-        return around(() => method.apply(target, words), String(name), String(words[0]));
+      const method = Reflect.get(target, name) as (...args: unknown[]) => Promise<unknown>;
+      return (...args: unknown[]) => {
+        return interceptor(() => method.apply(target, args), String(name), String(args[0]));
       };
     },
   });
@@ -42,24 +42,24 @@ export function intercepted(
 }
 
 /** Sends at most `max` requests at a time, in arrival order, so that no request waits long for its response. */
-export function atMost(max: number): Around {
+export function atMost(max: number): Interceptor {
   const waiting: (() => void)[] = [];
-  let free = max;
+  let freeSlots = max;
   return async (send) => {
-    if (free > 0) free -= 1;
+    if (freeSlots > 0) freeSlots -= 1;
     else await new Promise<void>((resolve) => waiting.push(resolve));
     try {
       return await send();
     } finally {
       const next = waiting.shift();
-      if (next === undefined) free += 1;
+      if (next === undefined) freeSlots += 1;
       else next();
     }
   };
 }
 
-let count = 0;
-let nodes = 0;
+let networkCount = 0;
+let nodeCount = 0;
 
 export type TestNode = {
   readonly log: RecordingLog;
@@ -74,46 +74,46 @@ export class TestNetwork {
   readonly clock = new ManualClock();
   readonly registry: LeaseRegistry;
   readonly #etcd: EtcdClient;
-  readonly #keepers: LeaseKeeper[] = [];
+  readonly #managers: LeaseKeeper[] = [];
 
   constructor(etcd: EtcdClient) {
-    count += 1;
-    this.prefix = `/network-${count}`;
+    networkCount += 1;
+    this.prefix = `/network-${networkCount}`;
     this.#etcd = etcd;
     this.registry = new LeaseRegistry({ etcd, prefix: this.prefix });
   }
 
   /** Returns the claim options for a node. */
-  node(publicIp: string, more: { nodeId?: string; config?: object } = {}): ClaimOptions {
-    const { nodeId, config = { Network: '10.1.0.0/16' } } = more;
+  node(publicIp: string, overrides: { nodeId?: string; config?: object } = {}): ClaimOptions {
+    const { nodeId, config = { Network: '10.1.0.0/16' } } = overrides;
     return {
       registry: this.registry,
       config: parseNetworkConfig(JSON.stringify(config)),
       holder: { publicIp, nodeId },
       clock: this.clock,
-      prng: seededPrng((nodes += 1)),
+      prng: seededPrng((nodeCount += 1)),
       logger: silentLogger,
     };
   }
 
-  start(options: ClaimOptions, more: Partial<LeaseKeeperOptions> = {}): TestNode {
+  start(options: ClaimOptions, overrides: Partial<LeaseKeeperOptions> = {}): TestNode {
     const log = new RecordingLog();
     const subnets: string[] = [];
-    const news: string[] = [];
-    const keeper = new LeaseKeeper({
+    const events: string[] = [];
+    const manager = new LeaseKeeper({
       ...options,
       logger: log,
       onSubnet: (subnet) => void subnets.push(formatSubnet(subnet)),
       onChanges: ({ added, removed }) => {
-        news.push(...removed.map(({ subnet }) => `-${formatSubnet(subnet)}`));
-        news.push(
+        events.push(...removed.map(({ subnet }) => `-${formatSubnet(subnet)}`));
+        events.push(
           ...added.map(({ subnet, holder }) => `+${formatSubnet(subnet)} ${holder?.publicIp}`),
         );
       },
-      ...more,
+      ...overrides,
     });
-    this.#keepers.push(keeper);
-    return { log, subnets, news };
+    this.#managers.push(manager);
+    return { log, subnets, news: events };
   }
 
   /** Writes a lease directly, as an operator or another program would. */
@@ -149,6 +149,6 @@ export class TestNetwork {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#keepers.splice(0).map((keeper) => keeper.close()));
+    await Promise.all(this.#managers.splice(0).map((manager) => manager.close()));
   }
 }

@@ -33,7 +33,7 @@ export type AgentOptions = {
 };
 
 /** The interval at which failed work is retried if nothing changes. */
-const periodMs = 5_000;
+const retryIntervalMs = 5_000;
 
 export class Agent {
   readonly #options: AgentOptions;
@@ -41,9 +41,9 @@ export class Agent {
   readonly #fence: Fence | undefined;
   readonly #heartbeats: Heartbeats;
   readonly #reports: Reports;
-  readonly #rounds: Rounds;
-  readonly #forgetView: () => void;
-  #knows: 'nothing' | 'units' | 'all' = 'nothing';
+  readonly #reconcileTask: Rounds;
+  readonly #unsubscribeView: () => void;
+  #recoveredState: 'nothing' | 'units' | 'all' = 'nothing';
 
   /** Starts immediately. */
   constructor(options: AgentOptions) {
@@ -53,26 +53,31 @@ export class Agent {
       units,
       logger,
       onChange: (unit) => this.#reports.changed(unit),
-      onWork: () => this.#rounds.wake(),
+      onWork: () => this.#reconcileTask.wake(),
     });
     this.#reports = new Reports({ ...options, loaded: this.#loaded });
     if (members !== undefined) {
-      this.#fence = new Fence({ ...options, members, memory, onDue: () => this.#pause() });
+      this.#fence = new Fence({
+        ...options,
+        members,
+        memory,
+        onDue: () => this.#stopMovableUnits(),
+      });
     }
     this.#heartbeats = new Heartbeats({
       ...options,
       onBeat: (atMs) => this.#fence?.beat(atMs),
       onAlive: () => view.refresh(),
     });
-    this.#rounds = new Rounds({
+    this.#reconcileTask = new Rounds({
       clock,
-      periodMs,
+      periodMs: retryIntervalMs,
       gatherMs: 0,
-      round: () => this.#round(),
+      round: () => this.#reconcile(),
       logger,
       failure: 'cannot reconcile the units of this machine',
     });
-    this.#forgetView = view.onRead(() => this.#rounds.wake());
+    this.#unsubscribeView = view.onRead(() => this.#reconcileTask.wake());
   }
 
   /**
@@ -80,8 +85,8 @@ export class Agent {
    * not respond, but the units are stopped by then.
    */
   async close(): Promise<void> {
-    this.#forgetView();
-    await Promise.all([this.#rounds.close(), this.#fence?.close()]);
+    this.#unsubscribeView();
+    await Promise.all([this.#reconcileTask.close(), this.#fence?.close()]);
     const names = [...this.#loaded.byName.keys()];
     await Promise.all(names.map((name) => this.#loaded.unload(name)));
     await this.#loaded.reload();
@@ -94,9 +99,9 @@ export class Agent {
 
   /** Stops the agent, leaving the units and the registry untouched. */
   async abandon(): Promise<void> {
-    this.#forgetView();
+    this.#unsubscribeView();
     await Promise.all([
-      this.#rounds.close(),
+      this.#reconcileTask.close(),
       this.#fence?.close(),
       this.#reports.abandon(),
       this.#heartbeats.abandon(),
@@ -106,9 +111,9 @@ export class Agent {
   /** Dumps the agent's state under the component names that fleet uses. */
   describe(): Readonly<Record<string, unknown>> {
     const units = Object.fromEntries(
-      [...this.#loaded.byName].map(([name, { job, ...known }]) => [
+      [...this.#loaded.byName].map(([name, { job, ...tracked }]) => [
         name,
-        { ...known, target: job?.targetState },
+        { ...tracked, target: job?.targetState },
       ]),
     );
     return {
@@ -122,53 +127,53 @@ export class Agent {
     };
   }
 
-  async #round(): Promise<void> {
-    if (this.#knows === 'nothing') {
+  async #reconcile(): Promise<void> {
+    if (this.#recoveredState === 'nothing') {
       await this.#loaded.adopt();
-      this.#knows = 'units';
-      if (this.#fence?.isDue === true) this.#pause();
+      this.#recoveredState = 'units';
+      if (this.#fence?.isDue === true) this.#stopMovableUnits();
     }
-    const cluster = this.#current();
+    const cluster = this.#freshCluster();
     if (cluster === undefined) return;
-    if (this.#knows === 'units') {
+    if (this.#recoveredState === 'units') {
       const { registry, machineId } = this.#options;
       this.#loaded.recall(await registry.snapshot(), machineId);
-      this.#knows = 'all';
+      this.#recoveredState = 'all';
     }
-    await this.#approach(cluster);
+    await this.#converge(cluster);
   }
 
   /**
    * Returns undefined while other machines may consider this one lost, because it could then start
    * units that have moved to them.
    */
-  #current(): Assignments | undefined {
+  #freshCluster(): Assignments | undefined {
     const { view, machineId } = this.#options;
     const { aliveSinceMs } = this.#heartbeats;
     const isFresh = aliveSinceMs !== undefined && view.readAtMs >= aliveSinceMs;
     return isFresh && view.latest?.machines.has(machineId) === true ? view.latest : undefined;
   }
 
-  async #approach(cluster: Assignments): Promise<void> {
+  async #converge(cluster: Assignments): Promise<void> {
     const loaded = this.#loaded;
     const { byName } = loaded;
-    const unwanted = unitsToUnload(this.#wanted(cluster), byName);
+    const unwanted = unitsToUnload(this.#desiredUnits(cluster), byName);
     for (const name of unwanted) void loaded.unload(name);
-    const wanted = this.#wanted(cluster);
-    await Promise.all(unitsToLoad(wanted, byName).map((job) => loaded.load(job)));
+    const desired = this.#desiredUnits(cluster);
+    await Promise.all(unitsToLoad(desired, byName).map((job) => loaded.load(job)));
     await loaded.reload();
-    await Promise.all(unitsToStop(wanted, byName).map(({ name }) => loaded.stop(name)));
+    await Promise.all(unitsToStop(desired, byName).map(({ name }) => loaded.stop(name)));
     // The machine's lease may have expired in the meantime.
     if (this.#heartbeats.aliveSinceMs === undefined) return;
-    for (const start of unitsToStart(wanted, byName)) void loaded.start(start);
-    for (const { name, run } of wanted.values()) {
+    for (const start of unitsToStart(desired, byName)) void loaded.start(start);
+    for (const { name, run } of desired.values()) {
       if (run === undefined || run.isCompleted || byName.get(name)?.completed !== run.id) continue;
       await this.#options.presence.setCompleted(name, run.id);
     }
   }
 
   /** Units that are being unloaded are still present, and block the units that conflict with them. */
-  #wanted(cluster: Assignments): ReadonlyMap<string, Job> {
+  #desiredUnits(cluster: Assignments): ReadonlyMap<string, Job> {
     const leaving = [...this.#loaded.byName.values()].flatMap(({ job, isLeaving }) =>
       isLeaving && job !== undefined ? [job] : [],
     );
@@ -176,7 +181,7 @@ export class Agent {
     return new Map(jobs.map((job) => [job.name, job]));
   }
 
-  #pause(): void {
+  #stopMovableUnits(): void {
     const { logger } = this.#options;
     this.#loaded.pause().catch((error: unknown) => {
       logger.error('cannot stop units that other machines may start', {

@@ -30,32 +30,32 @@ export type FenceOptions = {
 };
 
 /** Checks per TTL. This is frequent enough to prove a long outage before a missed heartbeat triggers the fence. */
-const checks = 24;
+const checksPerTtl = 24;
 /**
  * Fractions of the TTL. A heartbeat older than the first means that the next one is overdue. The
  * second is the time that units need to stop.
  */
-const [late, spare] = [1 / 5, 1 / 12];
+const [lateBeatFraction, stopMarginFraction] = [1 / 5, 1 / 12];
 
 export class Fence {
   readonly #options: FenceOptions;
-  readonly #rounds: Rounds;
-  #due: Timer;
+  readonly #checkTask: Rounds;
+  #deadlineTimer: Timer;
   #isDue = false;
-  #beatMs = -Infinity;
-  #learnedMs = -Infinity;
+  #lastBeatMs = -Infinity;
+  #membersRefreshedMs = -Infinity;
   #outage: Outage | undefined;
 
   /** Starts immediately. */
   constructor(options: FenceOptions) {
     this.#options = options;
     const { clock, ttlMs, logger, memory } = options;
-    this.#due = this.#expect(clock.now() - (memory.ageMs() ?? 0));
-    this.#rounds = new Rounds({
+    this.#deadlineTimer = this.#scheduleDeadline(clock.now() - (memory.ageMs() ?? 0));
+    this.#checkTask = new Rounds({
       clock,
-      periodMs: ttlMs / checks,
+      periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,
-      round: () => this.#round(),
+      round: () => this.#check(),
       logger,
       failure: 'cannot list the etcd members',
     });
@@ -68,34 +68,34 @@ export class Fence {
 
   /** Records that the registry received a heartbeat from this machine at or after `atMs`. */
   beat(atMs: number): void {
-    this.#beatMs = atMs;
+    this.#lastBeatMs = atMs;
     this.#postpone(atMs);
   }
 
   async close(): Promise<void> {
-    this.#due.cancel();
-    await this.#rounds.close();
+    this.#deadlineTimer.cancel();
+    await this.#checkTask.close();
     // The last check may have set the timer again.
-    this.#due.cancel();
+    this.#deadlineTimer.cancel();
     this.#options.members.close();
   }
 
-  async #round(): Promise<void> {
+  async #check(): Promise<void> {
     const { members, clock, ttlMs, logger } = this.#options;
-    if (clock.now() - this.#beatMs < ttlMs * late) {
+    if (clock.now() - this.#lastBeatMs < ttlMs * lateBeatFraction) {
       this.#outage = undefined;
-      if (this.#learnedMs === this.#beatMs) return;
-      this.#learnedMs = this.#beatMs;
+      if (this.#membersRefreshedMs === this.#lastBeatMs) return;
+      this.#membersRefreshedMs = this.#lastBeatMs;
       await members.learn();
       return;
     }
-    const before = this.#outage;
+    const previousOutage = this.#outage;
     // Take the time before probing, because the store may recover right after any response.
-    const askedMs = clock.now();
-    this.#outage = noteAnswers(before, await members.ask(), askedMs);
+    const probedAtMs = clock.now();
+    this.#outage = noteAnswers(previousOutage, await members.ask(), probedAtMs);
     if (this.#outage === undefined) return;
     const { sinceMs, seenMs } = this.#outage;
-    if (before === undefined) logger.warn('etcd has no quorum; units keep running');
+    if (previousOutage === undefined) logger.warn('etcd has no quorum; units keep running');
     if (isLong(seenMs - sinceMs, ttlMs)) this.#postpone(seenMs);
   }
 
@@ -103,13 +103,13 @@ export class Fence {
     const { memory, clock } = this.#options;
     memory.keep(clock.now() - fromMs);
     this.#isDue = false;
-    this.#due.cancel();
-    this.#due = this.#expect(fromMs);
+    this.#deadlineTimer.cancel();
+    this.#deadlineTimer = this.#scheduleDeadline(fromMs);
   }
 
-  #expect(fromMs: number): Timer {
+  #scheduleDeadline(fromMs: number): Timer {
     const { clock, ttlMs, onDue } = this.#options;
-    return clock.setTimer(fromMs + ttlMs * (1 - spare) - clock.now(), () => {
+    return clock.setTimer(fromMs + ttlMs * (1 - stopMarginFraction) - clock.now(), () => {
       this.#isDue = true;
       onDue();
     });

@@ -22,11 +22,11 @@ export type HeartbeatsOptions = {
  * Heartbeats and checks per TTL. fleet sends only two heartbeats, so a store outage of half a TTL
  * can cost a machine its units.
  */
-const [beats, checks] = [6, 12];
+const [beatsPerTtl, checksPerTtl] = [6, 12];
 
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
-  readonly #rounds: Rounds;
+  readonly #heartbeatTask: Rounds;
   #lastBeatMs = -Infinity;
   #aliveSinceMs: number | undefined;
 
@@ -34,9 +34,9 @@ export class Heartbeats {
   constructor(options: HeartbeatsOptions) {
     this.#options = options;
     const { clock, ttlMs, logger } = options;
-    this.#rounds = new Rounds({
+    this.#heartbeatTask = new Rounds({
       clock,
-      periodMs: ttlMs / checks,
+      periodMs: ttlMs / checksPerTtl,
       gatherMs: 0,
       round: () => this.#beat(),
       logger,
@@ -48,7 +48,7 @@ export class Heartbeats {
   get aliveSinceMs(): number | undefined {
     const { clock, ttlMs } = this.#options;
     // Assume expiry slightly earlier than the store does, because acting on the result takes time.
-    const isAlive = clock.now() - this.#lastBeatMs < ttlMs - ttlMs / checks;
+    const isAlive = clock.now() - this.#lastBeatMs < ttlMs - ttlMs / checksPerTtl;
     return isAlive ? this.#aliveSinceMs : undefined;
   }
 
@@ -60,23 +60,23 @@ export class Heartbeats {
 
   /** Stops the heartbeats, and leaves the key to expire. */
   abandon(): Promise<void> {
-    return this.#rounds.close();
+    return this.#heartbeatTask.close();
   }
 
   async #beat(): Promise<void> {
     const { presence, machine, clock, ttlMs, logger, onBeat, onAlive } = this.#options;
-    const beginMs = clock.now();
-    if (beginMs - this.#lastBeatMs < ttlMs / beats) return;
+    const startMs = clock.now();
+    if (startMs - this.#lastBeatMs < ttlMs / beatsPerTtl) return;
     if (this.aliveSinceMs !== undefined) {
       await presence.renew(machine());
     } else if (!(await presence.announce(machine()))) {
       throw new Error(`another machine has the same machine ID, ${machine().id}`);
     }
     const wasAlive = this.aliveSinceMs !== undefined;
-    this.#lastBeatMs = beginMs;
-    onBeat(beginMs);
+    this.#lastBeatMs = startMs;
+    onBeat(startMs);
     if (wasAlive) return;
-    this.#aliveSinceMs = beginMs;
+    this.#aliveSinceMs = startMs;
     logger.info('registered this machine', { machineId: machine().id });
     onAlive();
   }

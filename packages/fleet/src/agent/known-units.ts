@@ -22,7 +22,7 @@ export type KnownUnit = {
 };
 
 type KnownUnits = ReadonlyMap<string, KnownUnit>;
-type Wanted = ReadonlyMap<string, Job>;
+type DesiredUnits = ReadonlyMap<string, Job>;
 
 export const newKnownUnit: KnownUnit = {
   job: undefined,
@@ -36,35 +36,35 @@ export const newKnownUnit: KnownUnit = {
 };
 
 /** A unit whose text has changed is unloaded, and later loaded again. */
-export function unitsToUnload(wanted: Wanted, byName: KnownUnits): readonly string[] {
+export function unitsToUnload(desired: DesiredUnits, byName: KnownUnits): readonly string[] {
   return [...byName].flatMap(([name, { hash, isLeaving }]) => {
-    const job = wanted.get(name);
-    const isSame = job !== undefined && (hash === '' || hash === job.file.hash);
-    return isLeaving || isSame ? [] : [name];
+    const job = desired.get(name);
+    const isUpToDate = job !== undefined && (hash === '' || hash === job.file.hash);
+    return isLeaving || isUpToDate ? [] : [name];
   });
 }
 
 /** Returns the new units, and those that failed to load. */
-export function unitsToLoad(wanted: Wanted, byName: KnownUnits): readonly Job[] {
-  return [...wanted.values()].filter(({ name }) => (byName.get(name)?.hash ?? '') === '');
+export function unitsToLoad(desired: DesiredUnits, byName: KnownUnits): readonly Job[] {
+  return [...desired.values()].filter(({ name }) => (byName.get(name)?.hash ?? '') === '');
 }
 
-export function unitsToStop(wanted: Wanted, byName: KnownUnits): readonly Job[] {
-  return [...wanted.values()].filter(
+export function unitsToStop(desired: DesiredUnits, byName: KnownUnits): readonly Job[] {
+  return [...desired.values()].filter(
     ({ name, targetState }) => targetState === 'loaded' && byName.get(name)?.isStarted === true,
   );
 }
 
 export type Start = { readonly job: Job; readonly command: StartRequest['command'] };
 
-export function unitsToStart(wanted: Wanted, byName: KnownUnits): readonly Start[] {
-  return [...wanted.values()].flatMap((job): readonly Start[] => {
+export function unitsToStart(desired: DesiredUnits, byName: KnownUnits): readonly Start[] {
+  return [...desired.values()].flatMap((job): readonly Start[] => {
     const { name, targetState, startRequest } = job;
-    const known = byName.get(name);
-    if (targetState !== 'launched' || known === undefined || known.hash === '') return [];
-    if (!known.isStarted) return [{ job, command: 'start' }];
-    const isAsked = startRequest !== undefined && startRequest.generation > known.asked;
-    return isAsked ? [{ job, command: startRequest.command }] : [];
+    const tracked = byName.get(name);
+    if (targetState !== 'launched' || tracked === undefined || tracked.hash === '') return [];
+    if (!tracked.isStarted) return [{ job, command: 'start' }];
+    const hasNewRequest = startRequest !== undefined && startRequest.generation > tracked.asked;
+    return hasNewRequest ? [{ job, command: startRequest.command }] : [];
   });
 }
 
@@ -74,8 +74,10 @@ export function unitsToStart(wanted: Wanted, byName: KnownUnits): readonly Start
  * (systemd.service(5), RemainAfterExit=)
  */
 export function isBatch({ file }: Job): boolean {
-  const last = (wanted: string): string =>
-    file.options.findLast(({ section, name }) => section === 'Service' && name === wanted)?.value ??
-    '';
-  return last('Type') === 'oneshot' && !/^(1|yes|y|true|t|on)$/i.test(last('RemainAfterExit'));
+  const lastValue = (optionName: string): string =>
+    file.options.findLast(({ section, name }) => section === 'Service' && name === optionName)
+      ?.value ?? '';
+  return (
+    lastValue('Type') === 'oneshot' && !/^(1|yes|y|true|t|on)$/i.test(lastValue('RemainAfterExit'))
+  );
 }

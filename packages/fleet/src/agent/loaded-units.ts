@@ -17,8 +17,8 @@ export type LoadedUnitsOptions = {
 };
 
 /** The directory in which every unit manager stores the units that agents load. */
-const folder = '/run/fleet/units/';
-const lacksUnit = 'a required unit is not on this machine, or did not start';
+const fleetUnitDir = '/run/fleet/units/';
+const missingDependencyMessage = 'a required unit is not on this machine, or did not start';
 
 export class LoadedUnits {
   readonly #options: LoadedUnitsOptions;
@@ -36,8 +36,8 @@ export class LoadedUnits {
   /** Adopts the units left behind by an earlier agent. Running units keep running. */
   async adopt(): Promise<void> {
     for (const { name, fragmentPath, activeState } of await this.#options.units.states()) {
-      if (fragmentPath?.startsWith(folder) !== true || this.#byName.has(name)) continue;
-      this.#set(name, { isStarted: activeState !== 'inactive' });
+      if (fragmentPath?.startsWith(fleetUnitDir) !== true || this.#byName.has(name)) continue;
+      this.#update(name, { isStarted: activeState !== 'inactive' });
     }
   }
 
@@ -47,22 +47,26 @@ export class LoadedUnits {
       const job = jobs.get(name);
       const state = states.get(name)?.get(machineId);
       // Treat an old request as fulfilled, because its outcome is unknown and the unit may be healthy.
-      const asked = state?.generation ?? job?.startRequest?.generation ?? 0;
-      const more = { asked, fulfilled: asked, isStarted: isStarted || hasRun(job) };
-      this.#set(name, { job, hash: state?.hash ?? '', ...more });
+      const generation = state?.generation ?? job?.startRequest?.generation ?? 0;
+      const progress = {
+        asked: generation,
+        fulfilled: generation,
+        isStarted: isStarted || hasRun(job),
+      };
+      this.#update(name, { job, hash: state?.hash ?? '', ...progress });
     }
   }
 
   async load(job: Job): Promise<void> {
     const { name, file } = job;
-    const before = this.#byName.get(name);
-    const isStarted = before?.isStarted === true || hasRun(job);
+    const previous = this.#byName.get(name);
+    const isStarted = previous?.isStarted === true || hasRun(job);
     try {
       await this.#options.units.load(name, file.text);
       this.#needsReload = true;
-      this.#set(name, { job, hash: file.hash, isStarted, problem: undefined });
+      this.#update(name, { job, hash: file.hash, isStarted, problem: undefined });
     } catch (error) {
-      this.#fail(name, { job }, error);
+      this.#recordProblem(name, { job }, error);
     }
   }
 
@@ -78,7 +82,7 @@ export class LoadedUnits {
    * removing it has failed.
    */
   async unload(name: string): Promise<void> {
-    this.#set(name, { isLeaving: true });
+    this.#update(name, { isLeaving: true });
     try {
       await this.#options.units.unload(name);
       this.#needsReload = true;
@@ -87,13 +91,15 @@ export class LoadedUnits {
       // Conflicting units may be waiting for this one to leave.
       this.#options.onWork();
     } catch (error) {
-      this.#fail(name, { isLeaving: false }, error);
+      this.#recordProblem(name, { isLeaving: false }, error);
     }
   }
 
   async stop(name: string): Promise<void> {
-    this.#set(name, { isStarted: false });
-    await this.#options.units.stop(name).catch((error: unknown) => this.#fail(name, {}, error));
+    this.#update(name, { isStarted: false });
+    await this.#options.units
+      .stop(name)
+      .catch((error: unknown) => this.#recordProblem(name, {}, error));
   }
 
   /**
@@ -120,13 +126,14 @@ export class LoadedUnits {
   /** Resolves when the unit manager has finished the job, however long the unit takes. */
   async start({ job, command }: Start): Promise<void> {
     const { name, startRequest, run } = job;
-    const asked = startRequest?.generation ?? 0;
-    this.#set(name, { job, isStarted: true, asked, completed: undefined });
+    const generation = startRequest?.generation ?? 0;
+    this.#update(name, { job, isStarted: true, asked: generation, completed: undefined });
     try {
       const result = await this.#options.units.command(command, name);
       if (result === 'dependency') {
         // Retry later, because the required unit may arrive on this machine shortly.
-        if (this.#byName.has(name)) this.#fail(name, { isStarted: false }, new Error(lacksUnit));
+        if (this.#byName.has(name))
+          this.#recordProblem(name, { isStarted: false }, new Error(missingDependencyMessage));
         return;
       }
       if (result !== 'done') {
@@ -134,14 +141,18 @@ export class LoadedUnits {
       }
       const completed = result === 'done' && isBatch(job) ? run?.id : undefined;
       if (!this.#byName.has(name)) return;
-      this.#set(name, { fulfilled: asked, problem: undefined, completed });
+      this.#update(name, { fulfilled: generation, problem: undefined, completed });
       if (completed !== undefined) this.#options.onWork();
     } catch (error) {
       // An unloadable unit is not retried, because it would fail in the same way until its text
       // changes.
-      const isRefused = await this.#isUnloadable(name);
+      const isUnloadable = await this.#isUnloadable(name);
       if (!this.#byName.has(name)) return;
-      this.#fail(name, isRefused ? { fulfilled: asked } : { isStarted: false }, error);
+      this.#recordProblem(
+        name,
+        isUnloadable ? { fulfilled: generation } : { isStarted: false },
+        error,
+      );
     }
   }
 
@@ -151,13 +162,13 @@ export class LoadedUnits {
     return status !== undefined && status.loadState !== 'loaded';
   }
 
-  #set(name: string, change: Partial<KnownUnit>): void {
+  #update(name: string, change: Partial<KnownUnit>): void {
     this.#byName.set(name, { ...(this.#byName.get(name) ?? newKnownUnit), ...change });
     this.#options.onChange(name);
   }
 
   /** Logs each problem only once, because the same operation is retried repeatedly. */
-  #fail(name: string, change: Partial<KnownUnit>, error: unknown): void {
+  #recordProblem(name: string, change: Partial<KnownUnit>, error: unknown): void {
     const problem = errorMessage(error);
     if (this.#byName.get(name)?.problem !== problem) {
       this.#options.logger.warn('cannot bring a unit to its target state', {
@@ -165,7 +176,7 @@ export class LoadedUnits {
         problem,
       });
     }
-    this.#set(name, { ...change, problem });
+    this.#update(name, { ...change, problem });
   }
 }
 

@@ -6,7 +6,7 @@ import type { UnitManager, UnitStatus } from '@corral/units';
 import type { Presence } from '../registry/presence.js';
 import type { LoadedUnits } from './loaded-units.js';
 
-export type ReportsOptions = {
+export type StatePublisherOptions = {
   readonly loaded: Pick<LoadedUnits, 'byName'>;
   readonly units: Pick<UnitManager, 'states' | 'onChange'>;
   readonly presence: Presence;
@@ -18,112 +18,118 @@ export type ReportsOptions = {
 
 const parallelReports = 8;
 /** State changes within this time are published together. */
-const gatherMs = 50;
+const batchDelayMs = 50;
 /**
  * How long a unit still counts as launched after it is stopped. fleetctl 1.0 restarts a unit by
  * stopping it, and then polls every 250 ms until it sees the unit launched.
  */
-const launchedMs = 500;
+const launchedGraceMs = 500;
 
 export class Reports {
-  readonly #options: ReportsOptions;
-  readonly #rounds: Rounds;
-  readonly #stopListening: () => void;
+  readonly #options: StatePublisherOptions;
+  readonly #publishTask: Rounds;
+  readonly #unsubscribe: () => void;
   /** The units whose state in the registry may be outdated. */
-  readonly #changed = new Set<string>();
+  readonly #dirty = new Set<string>();
   /** The last state published for each unit. */
-  readonly #told = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
+  readonly #published = new Map<string, { readonly text: string; readonly isLaunched: boolean }>();
   /** Recently stopped units, with the time from which they count as loaded. */
   readonly #stopped = new Map<string, { readonly untilMs: number; readonly timer: Timer }>();
-  #toldAllMs = -Infinity;
+  #lastRefreshMs = -Infinity;
 
   /** Starts immediately. */
-  constructor(options: ReportsOptions) {
+  constructor(options: StatePublisherOptions) {
     this.#options = options;
     const { clock, ttlMs, units, loaded, logger } = options;
-    this.#rounds = new Rounds({
+    this.#publishTask = new Rounds({
       clock,
       periodMs: ttlMs / 12,
-      gatherMs,
-      round: () => this.#tell(),
+      gatherMs: batchDelayMs,
+      round: () => this.#publish(),
       logger,
       failure: 'cannot report the states of units',
     });
-    this.#stopListening = units.onChange(({ name }) => {
+    this.#unsubscribe = units.onChange(({ name }) => {
       if (loaded.byName.has(name)) this.changed(name);
     });
   }
 
   /** Call this when a unit is added, is removed or changes state. */
   changed(unit: string): void {
-    this.#changed.add(unit);
-    this.#rounds.wake();
+    this.#dirty.add(unit);
+    this.#publishTask.wake();
   }
 
   /** Publishes the remaining changes. Rejects if the store does not respond. */
   async close(): Promise<void> {
     await this.abandon();
-    await this.#tell();
+    await this.#publish();
   }
 
   /** Stops publishing, and leaves the states in the registry to expire. */
   async abandon(): Promise<void> {
-    this.#stopListening();
+    this.#unsubscribe();
     for (const { timer } of this.#stopped.values()) timer.cancel();
-    await this.#rounds.close();
+    await this.#publishTask.close();
   }
 
   describe(): Readonly<Record<string, unknown>> {
-    return Object.fromEntries(this.#told);
+    return Object.fromEntries(this.#published);
   }
 
-  async #tell(): Promise<void> {
+  async #publish(): Promise<void> {
     const { units, clock, ttlMs } = this.#options;
     const { byName } = this.#options.loaded;
     const nowMs = clock.now();
-    const everyMs = (ttlMs > 10_000 ? 0.8 : 0.5) * ttlMs;
-    const isDue = nowMs - this.#toldAllMs + ttlMs / 12 > everyMs;
-    const names = [...new Set([...(isDue ? byName.keys() : []), ...this.#changed])];
+    const refreshIntervalMs = (ttlMs > 10_000 ? 0.8 : 0.5) * ttlMs;
+    const isRefreshDue = nowMs - this.#lastRefreshMs + ttlMs / 12 > refreshIntervalMs;
+    const names = [...new Set([...(isRefreshDue ? byName.keys() : []), ...this.#dirty])];
     if (names.length === 0) return;
-    this.#changed.clear();
+    this.#dirty.clear();
     try {
       const present = names.filter((name) => byName.has(name));
-      const states = new Map((await units.states(present)).map((one) => [one.name, one]));
-      for (let at = 0; at < names.length; at += parallelReports) {
-        const some = names.slice(at, at + parallelReports);
-        await Promise.all(some.map((name) => this.#tellOne(name, states.get(name), isDue)));
+      const states = new Map((await units.states(present)).map((status) => [status.name, status]));
+      for (let offset = 0; offset < names.length; offset += parallelReports) {
+        const batch = names.slice(offset, offset + parallelReports);
+        await Promise.all(
+          batch.map((name) => this.#publishUnit(name, states.get(name), isRefreshDue)),
+        );
       }
     } catch (error) {
-      for (const name of names) this.#changed.add(name);
+      for (const name of names) this.#dirty.add(name);
       throw error;
     }
-    if (isDue) this.#toldAllMs = nowMs;
+    if (isRefreshDue) this.#lastRefreshMs = nowMs;
   }
 
   #countsAsLaunched(name: string, isStarted: boolean): boolean {
     const { clock } = this.#options;
     const stopped = this.#stopped.get(name);
-    if (isStarted || this.#told.get(name)?.isLaunched !== true) {
+    if (isStarted || this.#published.get(name)?.isLaunched !== true) {
       stopped?.timer.cancel();
       this.#stopped.delete(name);
       return isStarted;
     }
     if (stopped !== undefined) return clock.now() < stopped.untilMs;
-    const timer = clock.setTimer(launchedMs, () => this.changed(name));
-    this.#stopped.set(name, { untilMs: clock.now() + launchedMs, timer });
+    const timer = clock.setTimer(launchedGraceMs, () => this.changed(name));
+    this.#stopped.set(name, { untilMs: clock.now() + launchedGraceMs, timer });
     return true;
   }
 
-  async #tellOne(name: string, status: UnitStatus | undefined, isDue: boolean): Promise<void> {
+  async #publishUnit(
+    name: string,
+    status: UnitStatus | undefined,
+    isRefreshDue: boolean,
+  ): Promise<void> {
     const { loaded, presence, machineId } = this.#options;
-    const known = loaded.byName.get(name);
-    if (known === undefined || status === undefined) {
-      this.#told.delete(name);
+    const tracked = loaded.byName.get(name);
+    if (tracked === undefined || status === undefined) {
+      this.#published.delete(name);
       // Delete unconditionally, because an earlier agent may have published the unit.
       await Promise.all([presence.forget(name), presence.clearLaunched(name)]);
       return;
     }
-    const { job, hash, isStarted, fulfilled, problem } = known;
+    const { job, hash, isStarted, fulfilled, problem } = tracked;
     // Global units get no launched marker. Nothing reads it, and their machines would overwrite
     // each other's.
     const isMovable = job?.requirements.isGlobal === false;
@@ -138,12 +144,12 @@ export class Reports {
       generation: fulfilled === 0 ? undefined : fulfilled,
     };
     const text = JSON.stringify([state, isLaunched]);
-    const before = this.#told.get(name);
+    const previous = this.#published.get(name);
     // fleet ignores a state that lacks the hash of the unit's text.
-    if (state.hash === '' || (!isDue && before?.text === text)) return;
+    if (state.hash === '' || (!isRefreshDue && previous?.text === text)) return;
     if (isLaunched) await presence.setLaunched(name);
-    else if (before?.isLaunched === true) await presence.clearLaunched(name);
+    else if (previous?.isLaunched === true) await presence.clearLaunched(name);
     await presence.report(state);
-    this.#told.set(name, { text, isLaunched });
+    this.#published.set(name, { text, isLaunched });
   }
 }

@@ -6,13 +6,13 @@ import { systemErrorCode } from '@corral/kit';
 import type { MemberAnswer } from '../model/outage.js';
 
 /** A member and, once it has responded there, the URL at which this machine can reach it. */
-type Known = { readonly id: string; readonly url: string | undefined };
+type MemberAddress = { readonly id: string; readonly url: string | undefined };
 
 export class StoreMembers {
   readonly #etcd: Pick<EtcdClient, 'members'>;
   readonly #connections: Exchange;
   readonly #timeoutMs: number;
-  #known: readonly Known[] = [];
+  #members: readonly MemberAddress[] = [];
 
   constructor(options: {
     readonly etcd: Pick<EtcdClient, 'members'>;
@@ -28,11 +28,11 @@ export class StoreMembers {
   /** Refreshes the member list. Rejects and keeps the old list if the store does not respond. */
   async learn(): Promise<void> {
     const members = await this.#etcd.members.list({ timeoutMs: this.#timeoutMs });
-    this.#known = await Promise.all(members.map((member) => this.#find(member)));
+    this.#members = await Promise.all(members.map((member) => this.#resolveAddress(member)));
   }
 
   ask(): Promise<readonly MemberAnswer[]> {
-    return Promise.all(this.#known.map(({ url }) => this.#ask(url)));
+    return Promise.all(this.#members.map(({ url }) => this.#probe(url)));
   }
 
   close(): void {
@@ -43,21 +43,22 @@ export class StoreMembers {
    * Verifies the member's ID at each URL. Many members advertise localhost, which may be another
    * member or none at all, so a refused connection there would prove nothing.
    */
-  async #find({ id, clientUrls }: MemberInfo): Promise<Known> {
-    const before = this.#known.find((known) => known.id === id)?.url;
-    if (before !== undefined && clientUrls.includes(before)) return { id, url: before };
+  async #resolveAddress({ id, clientUrls }: MemberInfo): Promise<MemberAddress> {
+    const previousUrl = this.#members.find((member) => member.id === id)?.url;
+    if (previousUrl !== undefined && clientUrls.includes(previousUrl))
+      return { id, url: previousUrl };
     for (const url of clientUrls) {
-      const asked = await this.#get(url, '/v2/stats/self');
-      if (asked.ok && asked.answer.body.includes(`"id":"${id}"`)) return { id, url };
+      const result = await this.#get(url, '/v2/stats/self');
+      if (result.ok && result.answer.body.includes(`"id":"${id}"`)) return { id, url };
     }
     return { id, url: undefined };
   }
 
-  async #ask(url: string | undefined): Promise<MemberAnswer> {
+  async #probe(url: string | undefined): Promise<MemberAnswer> {
     if (url === undefined) return 'silent';
-    const asked = await this.#get(url, '/v2/members/leader');
-    if (!asked.ok) return isRefusal(asked.failure.error) ? 'refused' : 'silent';
-    const { status, body } = asked.answer;
+    const result = await this.#get(url, '/v2/members/leader');
+    if (!result.ok) return isConnectionRefused(result.failure.error) ? 'refused' : 'silent';
+    const { status, body } = result.answer;
     if (status === 200) return 'has a leader';
     return status === 503 && body.includes('During election') ? 'has no leader' : 'silent';
   }
@@ -68,7 +69,7 @@ export class StoreMembers {
 }
 
 /** Whether the host is reachable but nothing is listening. This must be true for all of its addresses. */
-function isRefusal(error: unknown): boolean {
-  if (error instanceof AggregateError) return error.errors.every(isRefusal);
+function isConnectionRefused(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isConnectionRefused);
   return systemErrorCode(error) === 'ECONNREFUSED';
 }

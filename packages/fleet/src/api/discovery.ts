@@ -6,7 +6,7 @@ import type { Resource } from './resource.js';
 
 const string = { type: 'string' };
 const state = { type: 'string', enum: targetStates };
-const listOf = (name: string): Json => ({ type: 'array', items: { $ref: name } });
+const arrayOf = (name: string): Json => ({ type: 'array', items: { $ref: name } });
 
 const schemas: Readonly<Record<string, Json>> = {
   Machine: {
@@ -14,16 +14,16 @@ const schemas: Readonly<Record<string, Json>> = {
     primaryIP: string,
     metadata: { type: 'object', properties: {}, additionalProperties: string },
   },
-  MachinePage: { machines: listOf('Machine'), nextPageToken: string },
+  MachinePage: { machines: arrayOf('Machine'), nextPageToken: string },
   UnitOption: { section: string, name: string, value: string },
   Unit: {
     name: string,
-    options: listOf('UnitOption'),
+    options: arrayOf('UnitOption'),
     desiredState: state,
     currentState: state,
     machineID: { ...string, required: true },
   },
-  UnitPage: { units: listOf('Unit'), nextPageToken: string },
+  UnitPage: { units: arrayOf('Unit'), nextPageToken: string },
   UnitState: {
     name: string,
     hash: string,
@@ -32,10 +32,10 @@ const schemas: Readonly<Record<string, Json>> = {
     systemdActiveState: string,
     systemdSubState: string,
   },
-  UnitStatePage: { states: listOf('UnitState'), nextPageToken: string },
+  UnitStatePage: { states: arrayOf('UnitState'), nextPageToken: string },
 };
 
-function list(path: string, item: string, filters: readonly string[] = []): Json {
+function listMethod(path: string, item: string, filters: readonly string[] = []): Json {
   const names = ['nextPageToken', ...filters];
   return {
     id: `fleet.${item}.List`,
@@ -47,7 +47,12 @@ function list(path: string, item: string, filters: readonly string[] = []): Json
   };
 }
 
-function one(id: string, httpMethod: string, description: string, more: Json = {}): Json {
+function itemMethod(
+  id: string,
+  httpMethod: string,
+  description: string,
+  extraFields: Json = {},
+): Json {
   const [, item] = id.split('.');
   return {
     id,
@@ -56,7 +61,7 @@ function one(id: string, httpMethod: string, description: string, more: Json = {
     path: `${item === 'Unit' ? 'units' : 'state'}/{unitName}`,
     parameters: { unitName: { ...string, location: 'path', required: true } },
     parameterOrder: ['unitName'],
-    ...more,
+    ...extraFields,
   };
 }
 
@@ -84,23 +89,25 @@ const document: Json = {
     Object.entries(schemas).map(([id, properties]) => [id, { id, type: 'object', properties }]),
   ),
   resources: {
-    Machines: { methods: { List: list('machines', 'Machine') } },
+    Machines: { methods: { List: listMethod('machines', 'Machine') } },
     Units: {
       methods: {
-        List: list('units', 'Unit'),
-        Get: one('fleet.Unit.Get', 'GET', 'Retrieves a unit.', { response: { $ref: 'Unit' } }),
-        Delete: one('fleet.Unit.Delete', 'DELETE', 'Destroys a unit.'),
-        Set: one('fleet.Unit.Set', 'PUT', 'Creates or changes a unit.', {
+        List: listMethod('units', 'Unit'),
+        Get: itemMethod('fleet.Unit.Get', 'GET', 'Retrieves a unit.', {
+          response: { $ref: 'Unit' },
+        }),
+        Delete: itemMethod('fleet.Unit.Delete', 'DELETE', 'Destroys a unit.'),
+        Set: itemMethod('fleet.Unit.Set', 'PUT', 'Creates or changes a unit.', {
           request: { $ref: 'Unit' },
         }),
       },
     },
     UnitState: {
       methods: {
-        Get: one('fleet.UnitState.Get', 'GET', 'Retrieves the state of a unit.', {
+        Get: itemMethod('fleet.UnitState.Get', 'GET', 'Retrieves the state of a unit.', {
           response: { $ref: 'UnitState' },
         }),
-        List: list('state', 'UnitState', ['unitName', 'machineID']),
+        List: listMethod('state', 'UnitState', ['unitName', 'machineID']),
       },
     },
   },

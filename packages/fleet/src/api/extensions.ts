@@ -16,9 +16,9 @@ import { unitMissing } from './units.js';
  */
 export interface UnitReports {
   /** The output of `systemctl status`. */
-  status(at: UnitPlace, signal: AbortSignal): Promise<string | undefined>;
+  status(location: UnitPlace, signal: AbortSignal): Promise<string | undefined>;
   /** Yields the last lines, each with its newline. With `follow`, also yields new lines until `signal` aborts. */
-  log(at: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined>;
+  log(location: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined>;
 }
 
 export type LogOptions = {
@@ -29,7 +29,7 @@ export type LogOptions = {
 
 export type UnitPlace = { readonly unit: string; readonly machineId: string };
 
-const otherwise = refusal(405, 'only GET supported against this resource');
+const onlyGet = refusal(405, 'only GET supported against this resource');
 
 /** Starts or restarts units that are already launched, including global ones. */
 export function startResources(registry: Pick<Registry, 'startUnit'>): readonly Resource[] {
@@ -58,19 +58,21 @@ export function explainResource(snapshots: Snapshots): Resource {
     methods: {
       GET: (request) =>
         snapshots.answer(request, (snapshot) => {
-          const found = explainUnit(snapshot, request.unit);
-          return found === undefined ? unitMissing : { status: 200, json: explanationForm(found) };
+          const explanation = explainUnit(snapshot, request.unit);
+          return explanation === undefined
+            ? unitMissing
+            : { status: 200, json: explanationForm(explanation) };
         }),
     },
-    otherwise,
+    otherwise: onlyGet,
   };
 }
 
 export function reportResources(reports: UnitReports, snapshots: Snapshots): readonly Resource[] {
   /** Uses the machine named in the query, or else the one on which the unit is placed. */
-  const at = async (
+  const respondWithReport = async (
     { unit, query }: ApiRequest,
-    report: (place: UnitPlace) => Promise<string | AsyncIterable<string> | undefined>,
+    report: (location: UnitPlace) => Promise<string | AsyncIterable<string> | undefined>,
   ): Promise<Answer> => {
     const job = (await snapshots.now()).jobs.get(unit);
     if (job === undefined) return unitMissing;
@@ -93,9 +95,10 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
     {
       path: '/units/:unit/status',
       methods: {
-        GET: (request) => at(request, (place) => reports.status(place, request.signal)),
+        GET: (request) =>
+          respondWithReport(request, (location) => reports.status(location, request.signal)),
       },
-      otherwise,
+      otherwise: onlyGet,
     },
     {
       path: '/units/:unit/log',
@@ -107,10 +110,10 @@ export function reportResources(reports: UnitReports, snapshots: Snapshots): rea
             return Promise.resolve(refusal(400, `lines is not a number: ${JSON.stringify(lines)}`));
           }
           const options = { lines: Number(lines), follow: query.get('follow') === 'true', signal };
-          return at(request, (place) => reports.log(place, options));
+          return respondWithReport(request, (location) => reports.log(location, options));
         },
       },
-      otherwise,
+      otherwise: onlyGet,
     },
   ];
 }

@@ -27,11 +27,11 @@ export function readUnit(value: unknown): UnitView | undefined {
   const options = readOptions(json?.['options']);
   if (json === undefined || options === undefined) return undefined;
   return {
-    name: text(json['name']),
+    name: asString(json['name']),
     file: unitFile(options),
     targetState: readState(json['desiredState']) ?? 'inactive',
     currentState: readState(json['currentState']) ?? 'inactive',
-    machineId: text(json['machineID']) === '' ? undefined : text(json['machineID']),
+    machineId: asString(json['machineID']) === '' ? undefined : asString(json['machineID']),
   };
 }
 
@@ -50,12 +50,12 @@ export function readUnitState(value: unknown): UnitState | undefined {
   const json = object(value);
   if (json === undefined) return undefined;
   return {
-    unit: text(json['name']),
-    machineId: text(json['machineID']),
-    loadState: text(json['systemdLoadState']),
-    activeState: text(json['systemdActiveState']),
-    subState: text(json['systemdSubState']),
-    hash: text(json['hash']),
+    unit: asString(json['name']),
+    machineId: asString(json['machineID']),
+    loadState: asString(json['systemdLoadState']),
+    activeState: asString(json['systemdActiveState']),
+    subState: asString(json['systemdSubState']),
+    hash: asString(json['hash']),
   };
 }
 
@@ -69,15 +69,15 @@ export function readMachine(value: unknown): MachineView | undefined {
   if (json === undefined) return undefined;
   const metadata = Object.entries(object(json['metadata']) ?? {});
   return {
-    id: text(json['id']),
-    publicIp: text(json['primaryIP']),
-    metadata: new Map(metadata.map(([key, one]) => [key, text(one)])),
+    id: asString(json['id']),
+    publicIp: asString(json['primaryIP']),
+    metadata: new Map(metadata.map(([key, item]) => [key, asString(item)])),
   };
 }
 
 /** An empty reason means that the unit can run on that machine. */
 export function explanationForm({ summary, machines }: Explanation): Json {
-  const reasons = [...machines].map(([id, why]) => [id, why ?? ''] as const);
+  const reasons = [...machines].map(([id, reason]) => [id, reason ?? ''] as const);
   return { machines: Object.fromEntries(reasons), summary };
 }
 
@@ -85,8 +85,10 @@ export function readExplanation(value: unknown): Explanation | undefined {
   const json = object(value);
   if (json === undefined) return undefined;
   const reasons = Object.entries(object(json['machines']) ?? {});
-  const machines = reasons.map(([id, why]) => [id, why === '' ? undefined : text(why)] as const);
-  return { summary: text(json['summary']), machines: new Map(machines) };
+  const machines = reasons.map(
+    ([id, reason]) => [id, reason === '' ? undefined : asString(reason)] as const,
+  );
+  return { summary: asString(json['summary']), machines: new Map(machines) };
 }
 
 /** Returns undefined if `value` is not a valid target state. */
@@ -98,12 +100,12 @@ export function readState(value: unknown): TargetState | undefined {
 export function readOptions(value: unknown): readonly UnitOption[] | undefined {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) return undefined;
-  const options = value.map((one) => {
-    const json = object(one);
-    const [section, name] = [text(json?.['section']), text(json?.['name'])];
+  const options = value.map((item) => {
+    const json = object(item);
+    const [section, name] = [asString(json?.['section']), asString(json?.['name'])];
     return section === '' || name === ''
       ? undefined
-      : { section, name, value: text(json?.['value']) };
+      : { section, name, value: asString(json?.['value']) };
   });
   return options.every((option) => option !== undefined) ? options : undefined;
 }
@@ -113,7 +115,7 @@ export function object(value: unknown): Json | undefined {
   return isObject ? (value as Json) : undefined;
 }
 
-function text(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 

@@ -19,7 +19,7 @@ export function machineResources(
       return { status: 200, json: withoutEmpty(json) };
     });
   const patch = async ({ body }: ApiRequest): Promise<Answer> => {
-    const changes = readChanges(body);
+    const changes = parseChanges(body);
     if (typeof changes === 'string') return refusal(400, changes);
     for (const { machineId, key, value } of changes) {
       await registry.setMachineMetadata(machineId, key, value);
@@ -35,7 +35,7 @@ export function machineResources(
   ];
 }
 
-type Change = {
+type MetadataChange = {
   readonly machineId: string;
   readonly key: string;
   /** Undefined removes the key. */
@@ -43,26 +43,26 @@ type Change = {
 };
 
 /** Returns all changes, or an error message for the first invalid one. */
-function readChanges(body: string): readonly Change[] | string {
-  const read = readBody(body);
-  if (typeof read === 'string') return `unable to decode body: ${read}`;
-  if (!Array.isArray(read.value)) return 'unable to decode body: it is not a list of operations';
-  const changes: Change[] = [];
-  for (const operation of read.value) {
-    const change = readChange(operation);
+function parseChanges(body: string): readonly MetadataChange[] | string {
+  const parsed = readBody(body);
+  if (typeof parsed === 'string') return `unable to decode body: ${parsed}`;
+  if (!Array.isArray(parsed.value)) return 'unable to decode body: it is not a list of operations';
+  const changes: MetadataChange[] = [];
+  for (const operation of parsed.value) {
+    const change = parseChange(operation);
     if (typeof change === 'string') return change;
     changes.push(change);
   }
   return changes;
 }
 
-function readChange(operation: unknown): Change | string {
+function parseChange(operation: unknown): MetadataChange | string {
   const { op, path, value } = object(operation) ?? {};
   if (op !== 'add' && op !== 'remove' && op !== 'replace') {
     return 'invalid op: expect add, remove, or replace';
   }
-  const parts = /^\/([^/]+)\/metadata\/([\w.-]+)$/.exec(typeof path === 'string' ? path : '');
-  const [, machineId = '', key = ''] = parts ?? [];
+  const match = /^\/([^/]+)\/metadata\/([\w.-]+)$/.exec(typeof path === 'string' ? path : '');
+  const [, machineId = '', key = ''] = match ?? [];
   // Reject "." and "..", which would address other keys of the registry.
   if (/^\.{0,2}$/.test(machineId) || /^\.{0,2}$/.test(key)) return 'machine metadata path invalid';
   if (op === 'remove') return { machineId, key, value: undefined };

@@ -5,15 +5,15 @@ export type Page<T> = { readonly items: readonly T[]; readonly next: string | un
 
 /** Returns the page that the query requests, or an error message. The last page has no token. */
 export function pageOf<T>(
-  all: readonly T[],
+  items: readonly T[],
   query: URLSearchParams,
   limit: number,
 ): Page<T> | string {
-  const page = readPage(query.getAll('nextPageToken'), limit);
+  const page = parsePageToken(query.getAll('nextPageToken'), limit);
   if (typeof page === 'string') return page;
   const end = page * limit;
-  const next = end < all.length ? pageToken(limit, page + 1) : undefined;
-  return { items: all.slice(end - limit, end), next };
+  const next = end < items.length ? pageToken(limit, page + 1) : undefined;
+  return { items: items.slice(end - limit, end), next };
 }
 
 export function pageToken(limit: number, page: number): string {
@@ -23,9 +23,12 @@ export function pageToken(limit: number, page: number): string {
   return bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_');
 }
 
-function readPage([token, ...more]: readonly string[], limit: number): number | string {
+function parsePageToken(
+  [token, ...extraTokens]: readonly string[],
+  limit: number,
+): number | string {
   if (token === undefined) return 1;
-  if (more.length > 0) return 'too many values for page token';
+  if (extraTokens.length > 0) return 'too many values for page token';
   if (!/^[\w-]{6}==$/.test(token)) {
     return `page token ${JSON.stringify(token)} is not valid: it must be 4 bytes in base64`;
   }

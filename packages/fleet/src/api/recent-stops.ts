@@ -6,7 +6,7 @@ import type { Job, TargetState } from '../model/snapshot.js';
 import type { UnitView } from '../model/views.js';
 
 /** fleetctl 1.0 polls after 250 ms, but takes longer on a busy machine. */
-const lookWithinMs = 5_000;
+const firstReadWindowMs = 5_000;
 
 export class RecentStops {
   readonly #clock: Clock;
@@ -18,20 +18,25 @@ export class RecentStops {
   }
 
   /** Records that a client has requested a new target state for the unit. */
-  note({ name, targetState }: Pick<Job, 'name' | 'targetState'>, wanted: TargetState): void {
+  note(
+    { name, targetState }: Pick<Job, 'name' | 'targetState'>,
+    newTargetState: TargetState,
+  ): void {
     const nowMs = this.#clock.now();
     for (const [unit, untilMs] of this.#untilMs) {
       if (unit === name || untilMs <= nowMs) this.#untilMs.delete(unit);
     }
-    const isStop = targetState === 'launched' && wanted === 'loaded';
-    if (isStop) this.#untilMs.set(name, nowMs + lookWithinMs);
+    const isStop = targetState === 'launched' && newTargetState === 'loaded';
+    if (isStop) this.#untilMs.set(name, nowMs + firstReadWindowMs);
   }
 
   /** Returns the unit as the reading client should see it, and uses up the first read. */
   look(unit: UnitView): UnitView {
     const untilMs = this.#untilMs.get(unit.name) ?? -Infinity;
     this.#untilMs.delete(unit.name);
-    const isFirst = this.#clock.now() < untilMs;
-    return isFirst && unit.currentState === 'loaded' ? { ...unit, currentState: 'launched' } : unit;
+    const isFirstRead = this.#clock.now() < untilMs;
+    return isFirstRead && unit.currentState === 'loaded'
+      ? { ...unit, currentState: 'launched' }
+      : unit;
   }
 }

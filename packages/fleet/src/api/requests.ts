@@ -25,7 +25,7 @@ export type ApiAnswer = {
 export class ApiRequests {
   readonly #address: ApiAddress;
   readonly #agent: Agent;
-  readonly #takesStale: boolean;
+  readonly #acceptsStale: boolean;
   readonly #trace: (text: string) => void;
 
   constructor(options: {
@@ -36,7 +36,7 @@ export class ApiRequests {
     readonly trace: (text: string) => void;
   }) {
     this.#address = options.address;
-    this.#takesStale = options.takesStale;
+    this.#acceptsStale = options.takesStale;
     this.#trace = options.trace;
     const isSecure = 'url' in options.address && options.address.url.protocol === 'https:';
     this.#agent = isSecure ? new TlsAgent({ keepAlive: true }) : new Agent({ keepAlive: true });
@@ -64,15 +64,15 @@ export class ApiRequests {
     path: string,
     { body, signal }: { readonly body?: unknown; readonly signal?: AbortSignal } = {},
   ): Promise<IncomingMessage> {
-    const sent = body === undefined ? undefined : JSON.stringify(body);
-    this.#trace(`${method} ${this.name}${path}${sent === undefined ? '' : ` ${sent}`}\n`);
+    const payload = body === undefined ? undefined : JSON.stringify(body);
+    this.#trace(`${method} ${this.name}${path}${payload === undefined ? '' : ` ${payload}`}\n`);
     try {
-      const response = await this.#send({ method, path, signal }, sent);
+      const response = await this.#send({ method, path, signal }, payload);
       this.#trace(`${response.statusCode ?? 0} ${response.statusMessage ?? ''}\n`);
       return response;
     } catch (error) {
       signal?.throwIfAborted();
-      const message = `cannot reach fleetd at ${this.name}: ${reason(error)}`;
+      const message = `cannot reach fleetd at ${this.name}: ${describeConnectError(error)}`;
       throw new FleetError('E_FLEET_API', message, { cause: error });
     }
   }
@@ -82,7 +82,7 @@ export class ApiRequests {
     const headers: Record<string, string | number> = {
       Host: 'url' in address ? address.url.host : 'localhost',
     };
-    if (this.#takesStale) headers['Cache-Control'] = 'max-stale';
+    if (this.#acceptsStale) headers['Cache-Control'] = 'max-stale';
     if (body !== undefined) {
       headers['Content-Type'] = 'application/json';
       headers['Content-Length'] = Buffer.byteLength(body);
@@ -102,15 +102,15 @@ export class ApiRequests {
     const hostname = unbracketed(url.hostname);
     const base = url.pathname.replace(/\/$/, '');
     const { ca, cert, key, ciphers } = tls;
-    const all = {
+    const requestOptions = {
       ...options,
       path: `${base}${options.path ?? ''}`,
       host: dialMap(hostname),
       port: url.port,
     };
-    if (url.protocol === 'http:') return httpRequest(all);
+    if (url.protocol === 'http:') return httpRequest(requestOptions);
     return httpsRequest({
-      ...all,
+      ...requestOptions,
       ca: [...(ca ?? [])],
       cert,
       key,
@@ -124,13 +124,13 @@ export class ApiRequests {
   }
 }
 
-function reason(error: unknown): string {
-  const elsewhere = 'Is fleetd running there? Specify another address with --endpoint';
+function describeConnectError(error: unknown): string {
+  const hint = 'Is fleetd running there? Specify another address with --endpoint';
   switch (systemErrorCode(error)) {
     case 'ENOENT':
-      return `the socket does not exist. ${elsewhere}`;
+      return `the socket does not exist. ${hint}`;
     case 'ECONNREFUSED':
-      return `connection refused. ${elsewhere}`;
+      return `connection refused. ${hint}`;
     case 'EACCES':
       return 'permission denied on its socket. Use sudo';
     default:

@@ -51,8 +51,8 @@ export function createFleetApi(options: FleetApiOptions): FastifyInstance {
     ...machineResources(registry, snapshots, pageLimit),
     discoveryResource,
   ];
-  for (const prefix of ['/fleet/v1', '/v1-alpha']) serve(app, prefix, resources);
-  serve(app, '/ext/v1', [
+  for (const prefix of ['/fleet/v1', '/v1-alpha']) registerResources(app, prefix, resources);
+  registerResources(app, '/ext/v1', [
     ...startResources(registry),
     explainResource(snapshots),
     ...(reports === undefined ? [] : reportResources(reports, snapshots)),
@@ -74,12 +74,12 @@ export function createReportsApi(
   },
 ): FastifyInstance {
   const app = createApp(options);
-  serve(app, '/ext/v1', reportResources(options.reports, new Snapshots(options)));
+  registerResources(app, '/ext/v1', reportResources(options.reports, new Snapshots(options)));
   return app;
 }
 
 const bodyBytesMax = 1024 * 1024;
-const tooLarge = `the request body is larger than the limit of ${describeLimit(bodyBytesMax)}`;
+const tooLargeMessage = `the request body is larger than the limit of ${describeLimit(bodyBytesMax)}`;
 
 function createApp({
   version,
@@ -102,31 +102,38 @@ function createApp({
   });
   app.setNotFoundHandler((_request, reply) => send(reply, refusal(404)));
   app.setErrorHandler((error: FastifyError, request, reply) => {
-    if (error.statusCode === 413) return send(reply, refusal(413, tooLarge));
+    if (error.statusCode === 413) return send(reply, refusal(413, tooLargeMessage));
     if (error.statusCode !== undefined && error.statusCode < 500) {
       return send(reply, refusal(error.statusCode, error.message));
     }
     const { method, url } = request;
     logger.warn('could not handle a request', { method, url, error: errorMessage(error) });
     if (!isUnavailable(error)) return send(reply, refusal(500));
-    const why = errorMessage(error);
-    return send(reply, refusal(503, `fleet server unable to communicate with etcd: ${why}`));
+    const reason = errorMessage(error);
+    return send(reply, refusal(503, `fleet server unable to communicate with etcd: ${reason}`));
   });
   return app;
 }
 
-function serve(app: FastifyInstance, prefix: string, resources: readonly Resource[]): void {
-  for (const { path, methods, otherwise } of resources) {
+function registerResources(
+  app: FastifyInstance,
+  prefix: string,
+  resources: readonly Resource[],
+): void {
+  for (const { path, methods, otherwise: unsupportedMethod } of resources) {
     app.all(`${prefix}${path}`, async (request, reply) => {
       const handler = methods[request.method as Method];
       // A trailing slash yields an empty unit name.
       if ((request.params as { unit?: string }).unit === '') return send(reply, refusal(404));
-      return send(reply, handler === undefined ? otherwise : await handler(read(request, reply)));
+      return send(
+        reply,
+        handler === undefined ? unsupportedMethod : await handler(toApiRequest(request, reply)),
+      );
     });
   }
 }
 
-function read(request: FastifyRequest, reply: FastifyReply): ApiRequest {
+function toApiRequest(request: FastifyRequest, reply: FastifyReply): ApiRequest {
   const { params, body, headers, raw } = request;
   return {
     unit: (params as { readonly unit?: string }).unit ?? '',
@@ -134,14 +141,14 @@ function read(request: FastifyRequest, reply: FastifyReply): ApiRequest {
     body: typeof body === 'string' ? body : '',
     contentTypes: raw.headersDistinct['content-type'] ?? [],
     takesStale: /\bmax-stale\b/.test(headers['cache-control'] ?? ''),
-    signal: endOf(reply.raw),
+    signal: abortOnClose(reply.raw),
   };
 }
 
-function endOf(response: ServerResponse): AbortSignal {
-  const end = new AbortController();
-  response.once('close', () => end.abort());
-  return end.signal;
+function abortOnClose(response: ServerResponse): AbortSignal {
+  const controller = new AbortController();
+  response.once('close', () => controller.abort());
+  return controller.signal;
 }
 
 function send(reply: FastifyReply, { status, json, text, headers = {} }: Answer): FastifyReply {

@@ -26,15 +26,15 @@ export class Snapshots {
   /** A response built from a stale snapshot has an Age header in seconds. (RFC 9111, 5.1) */
   async answer(
     request: ApiRequest,
-    make: (snapshot: Snapshot) => Answer | Promise<Answer>,
+    buildResponse: (snapshot: Snapshot) => Answer | Promise<Answer>,
   ): Promise<Answer> {
     try {
-      return await make(await this.now());
+      return await buildResponse(await this.now());
     } catch (error) {
       if (!request.takesStale || this.#last === undefined || !isUnavailable(error)) throw error;
-      const { snapshot, at } = this.#last;
-      const age = Math.ceil((this.#clock.now() - at) / 1_000);
-      return { ...(await make(snapshot)), headers: { Age: String(age) } };
+      const { snapshot, at: takenAtMs } = this.#last;
+      const age = Math.ceil((this.#clock.now() - takenAtMs) / 1_000);
+      return { ...(await buildResponse(snapshot)), headers: { Age: String(age) } };
     }
   }
 }

@@ -9,7 +9,7 @@ import type { Snapshots } from './snapshots.js';
 import { unitMissing } from './units.js';
 
 export function stateResources(snapshots: Snapshots, pageLimit: number): readonly Resource[] {
-  const otherwise = refusal(405, 'only GET supported against this resource');
+  const onlyGet = refusal(405, 'only GET supported against this resource');
   return [
     {
       path: '/state',
@@ -17,11 +17,11 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
         GET: (request) =>
           snapshots.answer(request, (snapshot) => {
             const { query } = request;
-            const isWanted = (key: string, value: string): boolean =>
+            const matchesFilter = (key: string, value: string): boolean =>
               [null, '', value].includes(query.get(key));
             const states = allStates(snapshot).filter(
               ({ unit, machineId }) =>
-                isWanted('unitName', unit) && isWanted('machineID', machineId),
+                matchesFilter('unitName', unit) && matchesFilter('machineID', machineId),
             );
             const page = pageOf(states, query, pageLimit);
             if (typeof page === 'string') return refusal(400, page);
@@ -29,26 +29,26 @@ export function stateResources(snapshots: Snapshots, pageLimit: number): readonl
             return { status: 200, json: withoutEmpty(json) };
           }),
       },
-      otherwise,
+      otherwise: onlyGet,
     },
     {
       path: '/state/:unit',
       methods: {
         GET: (request) =>
           snapshots.answer(request, (snapshot) => {
-            const state = stateOf(snapshot, request.unit);
+            const state = findUnitState(snapshot, request.unit);
             if (state !== undefined) return { status: 200, json: stateForm(state) };
             // fleetctl 1.0 polls this while a unit is starting, and crashes on a 404.
             return snapshot.jobs.has(request.unit) ? { status: 200, json: {} } : unitMissing;
           }),
       },
-      otherwise,
+      otherwise: onlyGet,
     },
   ];
 }
 
 /** Prefers the state on the unit's target machine to a leftover state on its previous machine. */
-function stateOf({ jobs, states }: Snapshot, unit: string): UnitState | undefined {
+function findUnitState({ jobs, states }: Snapshot, unit: string): UnitState | undefined {
   const byMachine = states.get(unit);
   const target = jobs.get(unit)?.target;
   return target === undefined ? byMachine?.values().next().value : byMachine?.get(target);

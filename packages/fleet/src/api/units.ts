@@ -61,9 +61,9 @@ async function put(
   snapshots: Snapshots,
   stops: RecentStops,
 ): Promise<Answer> {
-  const wished = readWish(request);
-  if ('status' in wished) return wished;
-  const { options, targetState } = wished;
+  const update = parseUnitUpdate(request);
+  if ('status' in update) return update;
+  const { options, targetState } = update;
   const name = request.unit;
   const job = (await snapshots.now()).jobs.get(name);
   if (job === undefined && options.length === 0) {
@@ -79,21 +79,21 @@ async function put(
       return { status: 201 };
     }
     if (job !== undefined && targetState !== undefined) stops.note(job, targetState);
-    const isThere = await registry.setTargetState(name, targetState ?? 'inactive');
-    return isThere ? { status: 204 } : unitMissing;
+    const exists = await registry.setTargetState(name, targetState ?? 'inactive');
+    return exists ? { status: 204 } : unitMissing;
   } catch (error) {
     if (error instanceof FleetError) return refusal(400, error.message);
     throw error;
   }
 }
 
-type Wish = {
+type UnitUpdate = {
   readonly options: readonly UnitOption[];
   readonly targetState: TargetState | undefined;
 };
 
 /** Returns the parsed body of a PUT, or an error response. */
-function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
+function parseUnitUpdate({ unit, body, contentTypes }: ApiRequest): UnitUpdate | Answer {
   const [contentType] = contentTypes;
   if (contentType === undefined || contentTypes.length > 1) {
     return refusal(415, `expected 1 Content-Type, got ${contentTypes.length}`);
@@ -101,11 +101,11 @@ function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
   if (contentType.split(';')[0]?.trim() !== 'application/json') {
     return refusal(415, 'only acceptable Content-Type is application/json');
   }
-  const undecodable = (why: string): Answer => refusal(400, `unable to decode body: ${why}`);
-  const read = readBody(body);
-  if (typeof read === 'string') return undecodable(read);
-  const json = object(read.value);
-  if (json === undefined) return undecodable('it is not an object');
+  const decodeError = (reason: string): Answer => refusal(400, `unable to decode body: ${reason}`);
+  const parsed = readBody(body);
+  if (typeof parsed === 'string') return decodeError(parsed);
+  const json = object(parsed.value);
+  if (json === undefined) return decodeError('it is not an object');
   const { name = '', desiredState = '' } = json;
   if (name !== '' && name !== unit) {
     const [inUrl, inBody] = [JSON.stringify(unit), JSON.stringify(name)];
@@ -115,14 +115,14 @@ function readWish({ unit, body, contentTypes }: ApiRequest): Wish | Answer {
   if (problem !== undefined) return refusal(400, problem);
   const options = readOptions(json['options']);
   if (options === undefined) {
-    return undecodable('options must be a list of objects with section, name and value');
+    return decodeError('options must be a list of objects with section, name and value');
   }
   const targetState = readState(desiredState);
   if (targetState === undefined && desiredState !== '') {
-    const known = targetStates.join(', ');
+    const validStates = targetStates.join(', ');
     return refusal(
       400,
-      `invalid desiredState ${JSON.stringify(desiredState)}: must be one of ${known}`,
+      `invalid desiredState ${JSON.stringify(desiredState)}: must be one of ${validStates}`,
     );
   }
   return { options, targetState };

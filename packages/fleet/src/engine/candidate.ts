@@ -40,10 +40,11 @@ export class Candidate {
 
   /** Returns the reason why the unit cannot run here, regardless of where its peers end up. */
   problem(job: Job): string | undefined {
-    const unfit = misfit(job.requirements, this.machine);
-    if (unfit !== undefined) return unfit;
-    const excluded = this.#relations.contradiction(job.name);
-    if (excluded !== undefined) return `it needs ${excluded}, but also conflicts with it`;
+    const mismatch = findMachineMismatch(job.requirements, this.machine);
+    if (mismatch !== undefined) return mismatch;
+    const conflictingPeer = this.#relations.contradiction(job.name);
+    if (conflictingPeer !== undefined)
+      return `it needs ${conflictingPeer}, but also conflicts with it`;
     const conflict = this.placed.conflict(job) ?? this.globals.conflict(job);
     if (conflict !== undefined) return `it conflicts with ${conflict}`;
     // Global units are never replaced, because they have no other machine to move to.
@@ -53,16 +54,19 @@ export class Candidate {
 }
 
 /** Describes the requirement that the machine does not meet, or returns undefined if it meets all. */
-function misfit({ machineId, metadata }: Requirements, machine: Machine): string | undefined {
+function findMachineMismatch(
+  { machineId, metadata }: Requirements,
+  machine: Machine,
+): string | undefined {
   if (machineId !== undefined && ![machine.id, machine.id.slice(0, 8)].includes(machineId)) {
     return `MachineID= requires ${machineId}`;
   }
-  for (const [key, wanted] of metadata) {
+  for (const [key, allowedValues] of metadata) {
     const value = machine.metadata.get(key);
-    if (value !== undefined && wanted.has(value)) continue;
-    const has = value === undefined ? `no ${key}` : `${key}=${value}`;
-    const asked = [...wanted].map((one) => `${key}=${one}`).join(' or ');
-    return `MachineMetadata= requires ${asked}, but the machine has ${has}`;
+    if (value !== undefined && allowedValues.has(value)) continue;
+    const actual = value === undefined ? `no ${key}` : `${key}=${value}`;
+    const required = [...allowedValues].map((allowed) => `${key}=${allowed}`).join(' or ');
+    return `MachineMetadata= requires ${required}, but the machine has ${actual}`;
   }
   return undefined;
 }

@@ -30,27 +30,28 @@ export type Decision = {
 };
 
 export function decide(cluster: Assignments, options: DecisionOptions): Decision {
-  const doubt = whyInDoubt(cluster, options);
-  const placement = placeUnits(cluster, () => doubt !== undefined);
-  const { targets, left } = placement;
+  const holdReason = whyInDoubt(cluster, options);
+  const placement = placeUnits(cluster, () => holdReason !== undefined);
+  const { targets, left: evictions } = placement;
   const jobs = [...cluster.jobs.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   const removals = jobs.flatMap(({ name, target }): readonly Task[] => {
     if (target === undefined || targets.get(name) === target) return [];
     const isLost = !cluster.machines.has(target);
-    const why = left.get(name) ?? (isLost ? 'its machine is gone' : 'its target state is inactive');
-    return [{ kind: 'remove', unit: name, machineId: target, why }];
+    const reason =
+      evictions.get(name) ?? (isLost ? 'its machine is gone' : 'its target state is inactive');
+    return [{ kind: 'remove', unit: name, machineId: target, why: reason }];
   });
-  const arrivals = jobs.flatMap(({ name, target }): readonly Task[] => {
+  const additions = jobs.flatMap(({ name, target }): readonly Task[] => {
     const machineId = targets.get(name);
     if (machineId === undefined || machineId === target) return [];
     return [{ kind: 'place', unit: name, machineId }];
   });
-  const isKeeping = [...targets.values()].some((id) => !cluster.machines.has(id));
+  const isHolding = [...targets.values()].some((id) => !cluster.machines.has(id));
   return {
-    tasks: [...removals, ...arrivals],
+    tasks: [...removals, ...additions],
     unplaced: new Map(
       [...placement.unplaced].map(([name, job]) => [name, whyUnplaced(job, cluster, placement)]),
     ),
-    keeping: isKeeping ? doubt : undefined,
+    keeping: isHolding ? holdReason : undefined,
   };
 }

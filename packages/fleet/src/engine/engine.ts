@@ -30,35 +30,35 @@ const parallelTasks = 16;
 export class Engine {
   readonly metrics = new EngineMetrics();
   readonly #options: EngineOptions;
-  readonly #rounds: Rounds;
-  readonly #forgetView: () => void;
+  readonly #reconcileTask: Rounds;
+  readonly #unsubscribeView: () => void;
   #memory: Memory = { storeSinceMs: 0, seenMs: new Map() };
   /**
    * When the store last responded, on both clocks, because only the monotonic one stops while the
    * machine is suspended.
    */
-  #answered = { nowMs: -Infinity, wallMs: -Infinity };
+  #lastResponse = { nowMs: -Infinity, wallMs: -Infinity };
   /** The last cluster state that needs no further decisions. */
-  #settled: Assignments | undefined;
+  #settledCluster: Assignments | undefined;
   #wasLeading = false;
-  #keeping: string | undefined;
+  #holdReason: string | undefined;
   #unplaced: ReadonlyMap<string, string> = new Map();
 
   /** Starts immediately. */
   constructor(options: EngineOptions) {
     this.#options = options;
     const { clock, intervalMs, agentTtlMs, leadership, view, logger } = options;
-    this.#rounds = new Rounds({
+    this.#reconcileTask = new Rounds({
       // A longer period would look like a store outage.
       clock,
       periodMs: Math.min(intervalMs, agentTtlMs / 4),
       gatherMs: 0,
-      round: () => this.#round(),
+      round: () => this.#reconcile(),
       logger,
       failure: 'the engine cannot schedule units',
     });
-    this.#forgetView = view.onRead(() => {
-      if (leadership.isLeading) this.#rounds.wake();
+    this.#unsubscribeView = view.onRead(() => {
+      if (leadership.isLeading) this.#reconcileTask.wake();
     });
   }
 
@@ -70,14 +70,14 @@ export class Engine {
 
   /** Stops the engine, and leaves its lease to expire. */
   async abandon(): Promise<void> {
-    this.#forgetView();
-    await this.#rounds.close();
+    this.#unsubscribeView();
+    await this.#reconcileTask.close();
   }
 
-  async #round(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const { leadership, logger, view, clock, agentTtlMs } = this.#options;
     await leadership.claim();
-    this.#noteAnswer();
+    this.#recordStoreResponse();
     if (leadership.isLeading !== this.#wasLeading) {
       this.#wasLeading = leadership.isLeading;
       this.metrics.leads(this.#wasLeading ? clock.wallTime() : undefined);
@@ -89,37 +89,37 @@ export class Engine {
     if (cluster === undefined) return;
     const options = { nowMs: clock.now(), memory: this.#memory, agentTtlMs };
     this.#memory = remember(cluster, options);
-    if (!leadership.isLeading || cluster === this.#settled) return;
-    await this.metrics.round(clock, () => this.#act(cluster));
+    if (!leadership.isLeading || cluster === this.#settledCluster) return;
+    await this.metrics.round(clock, () => this.#schedule(cluster));
   }
 
-  async #act(cluster: Assignments): Promise<void> {
+  async #schedule(cluster: Assignments): Promise<void> {
     const { clock, agentTtlMs, movesInMinority } = this.#options;
     const options = { nowMs: clock.now(), memory: this.#memory, agentTtlMs, movesInMinority };
     const decision = decide(cluster, options);
-    this.#tell(decision);
-    const isDone = await this.#carryOut(decision.tasks);
+    this.#logDecision(decision);
+    const isDone = await this.#runTasks(decision.tasks);
     // A hold expires with time, without any change to the cluster, so a held cluster is not settled.
-    this.#settled = isDone && decision.keeping === undefined ? cluster : undefined;
+    this.#settledCluster = isDone && decision.keeping === undefined ? cluster : undefined;
   }
 
-  async #carryOut(tasks: readonly Task[]): Promise<boolean> {
+  async #runTasks(tasks: readonly Task[]): Promise<boolean> {
     // Remove first, because a unit must leave its machine before it can be placed on another.
     for (const kind of ['remove', 'place'] as const) {
-      const some = tasks.filter((task) => task.kind === kind);
-      for (let at = 0; at < some.length; at += parallelTasks) {
+      const tasksOfKind = tasks.filter((task) => task.kind === kind);
+      for (let offset = 0; offset < tasksOfKind.length; offset += parallelTasks) {
         if (!this.#options.leadership.isLeading) return false;
         await Promise.all(
-          some
-            .slice(at, at + parallelTasks)
-            .map((task) => this.metrics.task(task.kind, () => this.#do(task))),
+          tasksOfKind
+            .slice(offset, offset + parallelTasks)
+            .map((task) => this.metrics.task(task.kind, () => this.#runTask(task))),
         );
       }
     }
     return true;
   }
 
-  async #do(task: Task): Promise<void> {
+  async #runTask(task: Task): Promise<void> {
     const { placements, logger } = this.#options;
     const { unit, machineId } = task;
     if (task.kind === 'place') {
@@ -130,24 +130,27 @@ export class Engine {
     }
   }
 
-  #noteAnswer(): void {
+  #recordStoreResponse(): void {
     const { clock, agentTtlMs, view } = this.#options;
     const [nowMs, wallMs] = [clock.now(), clock.wallTime()];
-    const silenceMs = Math.max(nowMs - this.#answered.nowMs, wallMs - this.#answered.wallMs);
-    this.#answered = { nowMs, wallMs };
+    const silenceMs = Math.max(
+      nowMs - this.#lastResponse.nowMs,
+      wallMs - this.#lastResponse.wallMs,
+    );
+    this.#lastResponse = { nowMs, wallMs };
     if (!isLong(silenceMs, agentTtlMs)) return;
     this.#memory = { ...this.#memory, storeSinceMs: nowMs };
     view.refresh();
   }
 
-  #tell({ keeping, unplaced }: Decision): void {
+  #logDecision({ keeping: holdReason, unplaced }: Decision): void {
     const { logger } = this.#options;
-    if (keeping !== undefined && keeping !== this.#keeping) {
-      logger.warn('units stay placed on machines that are gone', { why: keeping });
+    if (holdReason !== undefined && holdReason !== this.#holdReason) {
+      logger.warn('units stay placed on machines that are gone', { why: holdReason });
     }
-    this.#keeping = keeping;
-    for (const [unit, why] of unplaced) {
-      if (!this.#unplaced.has(unit)) logger.warn('no machine for a unit', { unit, why });
+    this.#holdReason = holdReason;
+    for (const [unit, reason] of unplaced) {
+      if (!this.#unplaced.has(unit)) logger.warn('no machine for a unit', { unit, why: reason });
     }
     this.#unplaced = unplaced;
   }

@@ -23,16 +23,18 @@ export function explainUnit(
 ): Explanation | undefined {
   const job = snapshot.jobs.get(name);
   if (job === undefined) return undefined;
-  const idle = idleReason(job);
-  if (idle !== undefined) return { summary: idle, machines: new Map() };
+  const inactiveReason = explainInactive(job);
+  if (inactiveReason !== undefined) return { summary: inactiveReason, machines: new Map() };
   const placement = placeUnits(snapshot, () => true);
   const machines = new Map(
     placement.candidates.map((candidate) => [
       candidate.machine.id,
-      candidate.has(name) ? undefined : obstacle(job, candidate, { cluster: snapshot, placement }),
+      candidate.has(name)
+        ? undefined
+        : findObstacle(job, candidate, { cluster: snapshot, placement }),
     ]),
   );
-  return { summary: summaryOf(job, { snapshot, placement, machines }), machines };
+  return { summary: summarize(job, { snapshot, placement, machines }), machines };
 }
 
 /** Explains in one sentence why a unit that should run has no machine. */
@@ -40,7 +42,7 @@ export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): s
   const reasons = new Map<string, string[]>();
   for (const candidate of placement.candidates) {
     const reason =
-      obstacle(job, candidate, { cluster, placement }) ??
+      findObstacle(job, candidate, { cluster, placement }) ??
       'a unit that it needs cannot be placed there';
     const ids = reasons.get(reason) ?? [];
     reasons.set(reason, ids);
@@ -51,7 +53,7 @@ export function whyUnplaced(job: Job, cluster: Cluster, placement: Placement): s
   return `no machine can run it. ${parts.join('; ')}`;
 }
 
-function idleReason({ name, targetState }: Job): string | undefined {
+function explainInactive({ name, targetState }: Job): string | undefined {
   if (isTemplate(name)) {
     return `it is a template. Start an instance of it, such as ${name.replace('@', '@1')}`;
   }
@@ -60,17 +62,17 @@ function idleReason({ name, targetState }: Job): string | undefined {
     : undefined;
 }
 
-type Found = {
+type SummaryInput = {
   readonly snapshot: Pick<Snapshot, 'machines' | 'jobs' | 'lease'>;
   readonly placement: Placement;
   readonly machines: ReadonlyMap<string, string | undefined>;
 };
 
-function summaryOf(job: Job, { snapshot, placement, machines }: Found): string {
+function summarize(job: Job, { snapshot, placement, machines }: SummaryInput): string {
   const { target } = job;
   if (job.requirements.isGlobal) {
-    const fitting = [...machines.values()].filter((why) => why === undefined).length;
-    return `it is global, and runs on ${fitting} of ${machines.size} machines`;
+    const machineCount = [...machines.values()].filter((reason) => reason === undefined).length;
+    return `it is global, and runs on ${machineCount} of ${machines.size} machines`;
   }
   if (placement.unplaced.has(job.name)) return whyUnplaced(job, snapshot, placement);
   if (target !== undefined && !snapshot.machines.has(target)) {
@@ -79,15 +81,15 @@ function summaryOf(job: Job, { snapshot, placement, machines }: Found): string {
       'after an etcd outage, and not while fewer than half of the machines are up'
     );
   }
-  const next = placement.targets.get(job.name);
-  if (target !== undefined && next === target) return `it is on ${shortId(target)}`;
-  const engine =
+  const plannedMachine = placement.targets.get(job.name);
+  if (target !== undefined && plannedMachine === target) return `it is on ${shortId(target)}`;
+  const leaderNote =
     snapshot.lease === undefined ? ' once an engine is elected leader; there is no leader now' : '';
-  return `it will be placed on ${shortId(next ?? '')}${engine}`;
+  return `it will be placed on ${shortId(plannedMachine ?? '')}${leaderNote}`;
 }
 
 /** Returns the reason why the unit cannot currently run on this machine, or undefined if it can. */
-function obstacle(
+function findObstacle(
   job: Job,
   candidate: Candidate,
   { cluster, placement }: { readonly cluster: Cluster; readonly placement: Placement },
@@ -95,19 +97,19 @@ function obstacle(
   const problem = candidate.problem(job);
   const peer = job.requirements.peers.find((name) => !candidate.has(name));
   if (problem !== undefined || peer === undefined) return problem;
-  const other = cluster.jobs.get(peer);
-  const place = placement.targets.get(peer);
-  const state =
-    other === undefined
+  const peerJob = cluster.jobs.get(peer);
+  const peerMachine = placement.targets.get(peer);
+  const peerState =
+    peerJob === undefined
       ? 'does not exist'
-      : idleReason(other) !== undefined
+      : explainInactive(peerJob) !== undefined
         ? 'is inactive'
         : placement.unplaced.has(peer)
           ? 'has no machine either'
-          : place === undefined
+          : peerMachine === undefined
             ? 'does not run there'
-            : `is on ${shortId(place)}`;
-  return `MachineOf= requires ${peer}, which ${state}`;
+            : `is on ${shortId(peerMachine)}`;
+  return `MachineOf= requires ${peer}, which ${peerState}`;
 }
 
 /** Abbreviates the ID as fleetctl does. */

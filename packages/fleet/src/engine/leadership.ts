@@ -12,7 +12,7 @@ export class Leadership {
   readonly #machineId: string;
   readonly #ttlMs: number;
   /** The lease's index while this engine holds it. */
-  #held: number | undefined;
+  #leaseIndex: number | undefined;
   /** After taking the lease from another engine, wait until that engine's own lease would have expired. */
   #fromMs = 0;
   #untilMs = 0;
@@ -32,34 +32,35 @@ export class Leadership {
   /** Whether this engine may act now. This can change between two requests. */
   get isLeading(): boolean {
     const now = this.#clock.now();
-    return this.#held !== undefined && now >= this.#fromMs && now < this.#untilMs;
+    return this.#leaseIndex !== undefined && now >= this.#fromMs && now < this.#untilMs;
   }
 
   /** Renews the lease, or acquires it if it is free. Rejects if the store does not respond. */
   async claim(): Promise<void> {
-    if (this.#held !== undefined && (await this.#take(this.#held))) return;
+    if (this.#leaseIndex !== undefined && (await this.#acquire(this.#leaseIndex))) return;
     const lease = await this.#keys.read();
     // The lease may be ours already, after a lost response or from a previous daemon on this machine.
-    const isOwn = lease?.machineId === this.#machineId;
-    if (lease !== undefined && !isOwn && lease.version >= engineVersion) return;
-    const isTaken = await this.#take(lease?.index);
-    if (isTaken && lease !== undefined && !isOwn) this.#fromMs = this.#clock.now() + lease.ttlMs;
+    const isLocal = lease?.machineId === this.#machineId;
+    if (lease !== undefined && !isLocal && lease.version >= engineVersion) return;
+    const isAcquired = await this.#acquire(lease?.index);
+    if (isAcquired && lease !== undefined && !isLocal)
+      this.#fromMs = this.#clock.now() + lease.ttlMs;
   }
 
   /** Releases the lease, so that another engine can lead immediately. */
   async resign(): Promise<void> {
-    const held = this.#held;
-    this.#held = undefined;
-    if (held !== undefined) await this.#keys.release(held);
+    const leaseIndex = this.#leaseIndex;
+    this.#leaseIndex = undefined;
+    if (leaseIndex !== undefined) await this.#keys.release(leaseIndex);
   }
 
-  async #take(before: number | undefined): Promise<boolean> {
+  async #acquire(previousIndex: number | undefined): Promise<boolean> {
     // Take the time before the request, because the store may start the TTL at any moment after that.
     const untilMs = this.#clock.now() + this.#ttlMs;
     const isNewest = (await this.#keys.agreeOnVersion(engineVersion)) <= engineVersion;
     const lease = { machineId: this.#machineId, version: engineVersion, ttlMs: this.#ttlMs };
-    this.#held = isNewest ? await this.#keys.take(lease, before) : undefined;
-    if (this.#held !== undefined) this.#untilMs = untilMs;
-    return this.#held !== undefined;
+    this.#leaseIndex = isNewest ? await this.#keys.take(lease, previousIndex) : undefined;
+    if (this.#leaseIndex !== undefined) this.#untilMs = untilMs;
+    return this.#leaseIndex !== undefined;
   }
 }

@@ -19,15 +19,15 @@ export type MemoryOptions = {
 /** Also records machines that have never been seen but have units placed on them. */
 export function remember({ machines, jobs }: Assignments, options: MemoryOptions): Memory {
   const { nowMs, memory, agentTtlMs } = options;
-  const seenMs = new Map(memory.seenMs);
+  const lastSeenMs = new Map(memory.seenMs);
   for (const { target } of jobs.values()) {
-    if (target !== undefined && !seenMs.has(target)) seenMs.set(target, nowMs);
+    if (target !== undefined && !lastSeenMs.has(target)) lastSeenMs.set(target, nowMs);
   }
-  for (const id of machines.keys()) seenMs.set(id, nowMs);
-  if (isMinority(machines.size, seenMs.size)) return { ...memory, seenMs };
+  for (const id of machines.keys()) lastSeenMs.set(id, nowMs);
+  if (isMinority(machines.size, lastSeenMs.size)) return { ...memory, seenMs: lastSeenMs };
   // Machines that disappear together do so within one TTL. Forget older losses, so that a later one
   // is counted separately.
-  const recent = [...seenMs].filter(([, at]) => nowMs - at < agentTtlMs);
+  const recent = [...lastSeenMs].filter(([, seenAtMs]) => nowMs - seenAtMs < agentTtlMs);
   return { ...memory, seenMs: new Map(recent) };
 }
 
@@ -40,11 +40,11 @@ export function whyInDoubt(
   if (nowMs - memory.storeSinceMs < agentTtlMs) {
     return 'etcd was unavailable, so machines are given time to reconnect';
   }
-  const known = memory.seenMs.size;
-  if (movesInMinority || !isMinority(machines.size, known)) return undefined;
-  return `only ${machines.size} of ${known} machines are up`;
+  const knownCount = memory.seenMs.size;
+  if (movesInMinority || !isMinority(machines.size, knownCount)) return undefined;
+  return `only ${machines.size} of ${knownCount} machines are up`;
 }
 
-function isMinority(present: number, known: number): boolean {
-  return present * 2 < known;
+function isMinority(present: number, knownCount: number): boolean {
+  return present * 2 < knownCount;
 }

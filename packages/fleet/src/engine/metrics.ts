@@ -13,14 +13,14 @@ export class EngineMetrics {
     'fleet_engine_reconcile_duration_second',
   );
   /** The wall-clock time at which this engine became the leader, or 0 while it is not. */
-  #leadsSinceMs = 0;
+  #leaderSinceMs = 0;
 
   leads(sinceMs: number | undefined): void {
-    this.#leadsSinceMs = sinceMs ?? 0;
+    this.#leaderSinceMs = sinceMs ?? 0;
   }
 
   async round(clock: Clock, work: () => Promise<void>): Promise<void> {
-    const beginMs = clock.now();
+    const startMs = clock.now();
     this.#rounds.add();
     try {
       await work();
@@ -28,7 +28,7 @@ export class EngineMetrics {
       this.#failedRounds.add();
       throw error;
     } finally {
-      this.#durations.add(clock.now() - beginMs);
+      this.#durations.add(clock.now() - startMs);
     }
   }
 
@@ -44,8 +44,8 @@ export class EngineMetrics {
   }
 
   render(): readonly string[] {
-    const since: readonly [string, number] = ['', this.#leadsSinceMs / 1_000];
-    const counted = [
+    const since: readonly [string, number] = ['', this.#leaderSinceMs / 1_000];
+    const families = [
       this.#tasks,
       this.#failedTasks,
       this.#rounds,
@@ -54,7 +54,7 @@ export class EngineMetrics {
     ];
     return [
       ...renderFamily('fleet_engine_leader_start_time', 'gauge', [since]),
-      ...counted.flatMap((one) => one.render()),
+      ...families.flatMap((family) => family.render()),
     ];
   }
 }

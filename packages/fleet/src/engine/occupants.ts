@@ -7,9 +7,9 @@ export class Occupants {
   readonly #relations: Relations;
   readonly #jobs = new Map<string, Job>();
   /** For each pattern, the units here that list it in `Conflicts=`. */
-  readonly #excluding = new Map<string, Set<string>>();
+  readonly #unitsDeclaring = new Map<string, Set<string>>();
   /** For each pattern, the units here that it matches. */
-  readonly #excluded = new Map<string, Set<string>>();
+  readonly #unitsMatching = new Map<string, Set<string>>();
 
   constructor(relations: Relations) {
     this.#relations = relations;
@@ -29,31 +29,32 @@ export class Occupants {
 
   add(job: Job): void {
     this.#jobs.set(job.name, job);
-    for (const { text } of job.requirements.conflicts) enter(this.#excluding, text, job.name);
+    for (const { text } of job.requirements.conflicts)
+      addToIndex(this.#unitsDeclaring, text, job.name);
     for (const text of this.#relations.conflictPatterns(job.name)) {
-      enter(this.#excluded, text, job.name);
+      addToIndex(this.#unitsMatching, text, job.name);
     }
   }
 
   remove(job: Job): void {
     this.#jobs.delete(job.name);
     for (const { text } of job.requirements.conflicts) {
-      this.#excluding.get(text)?.delete(job.name);
+      this.#unitsDeclaring.get(text)?.delete(job.name);
     }
     for (const text of this.#relations.conflictPatterns(job.name)) {
-      this.#excluded.get(text)?.delete(job.name);
+      this.#unitsMatching.get(text)?.delete(job.name);
     }
   }
 
   /** Returns a unit here that conflicts with `job`. Either of the two may declare the conflict. */
   conflict(job: Job): string | undefined {
     for (const { text } of job.requirements.conflicts) {
-      const found = other(this.#excluded.get(text), job.name);
-      if (found !== undefined) return found;
+      const conflicting = findOther(this.#unitsMatching.get(text), job.name);
+      if (conflicting !== undefined) return conflicting;
     }
     for (const text of this.#relations.conflictPatterns(job.name)) {
-      const found = other(this.#excluding.get(text), job.name);
-      if (found !== undefined) return found;
+      const conflicting = findOther(this.#unitsDeclaring.get(text), job.name);
+      if (conflicting !== undefined) return conflicting;
     }
     return undefined;
   }
@@ -64,14 +65,14 @@ export class Occupants {
   }
 }
 
-function enter(map: Map<string, Set<string>>, text: string, name: string): void {
+function addToIndex(map: Map<string, Set<string>>, text: string, name: string): void {
   const names = map.get(text);
   if (names === undefined) map.set(text, new Set([name]));
   else names.add(name);
 }
 
 /** A unit does not conflict with itself, although its patterns often match its own name. */
-function other(names: ReadonlySet<string> | undefined, own: string): string | undefined {
-  for (const name of names ?? []) if (name !== own) return name;
+function findOther(names: ReadonlySet<string> | undefined, self: string): string | undefined {
+  for (const name of names ?? []) if (name !== self) return name;
   return undefined;
 }

@@ -43,19 +43,19 @@ export function placeUnits(cluster: Cluster, isKept: (machineId: string) => bool
     else if (target !== undefined && isKept(target)) targets.set(name, target);
     else unplaced.set(name, job);
   }
-  const left = new Map<string, string>();
-  for (const [job, why] of candidates.flatMap((candidate) => [...evict(candidate, globals)])) {
+  const evictions = new Map<string, string>();
+  for (const [job, reason] of candidates.flatMap((candidate) => [...evict(candidate, globals)])) {
     unplaced.set(job.name, job);
-    left.set(job.name, why);
+    evictions.set(job.name, reason);
   }
   const waiting = sortedBy([...unplaced.values()], ({ name }) => name);
-  for (const group of groupsOf(new Map(waiting.map((job) => [job.name, job])))) {
+  for (const group of groupByPeers(new Map(waiting.map((job) => [job.name, job])))) {
     for (const { name } of placeGroup(group, candidates)) unplaced.delete(name);
   }
   for (const { machine, placed } of candidates) {
     for (const { name } of placed.jobs()) targets.set(name, machine.id);
   }
-  return { candidates, targets, unplaced, left };
+  return { candidates, targets, unplaced, left: evictions };
 }
 
 /** Whether the unit should be on some machine. A template cannot run, only its instances can. */
@@ -69,20 +69,20 @@ export function isActive({ name, targetState }: Job): boolean {
  */
 function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, string> {
   const evicted = new Map<Job, string>();
-  const check = (problem: (job: Job) => string | undefined): boolean => {
-    const before = evicted.size;
+  const evictWhere = (problem: (job: Job) => string | undefined): boolean => {
+    const countBefore = evicted.size;
     for (const job of sortedBy(candidate.placed.jobs(), ({ name }) => name).reverse()) {
-      const why = problem(job);
-      if (why === undefined) continue;
+      const reason = problem(job);
+      if (reason === undefined) continue;
       candidate.placed.remove(job);
-      evicted.set(job, why);
+      evicted.set(job, reason);
     }
-    return evicted.size > before;
+    return evicted.size > countBefore;
   };
-  check((job) => candidate.problem(job));
+  evictWhere((job) => candidate.problem(job));
   candidate.admitGlobals(globals);
   while (
-    check(({ requirements }) => {
+    evictWhere(({ requirements }) => {
       const missing = requirements.peers.find((peer) => !candidate.has(peer));
       return missing === undefined ? undefined : `MachineOf=${missing} is not on that machine`;
     })
@@ -98,52 +98,57 @@ function evict(candidate: Candidate, globals: readonly Job[]): ReadonlyMap<Job, 
  * the units that were placed.
  */
 function placeGroup(group: readonly Job[], candidates: readonly Candidate[]): ReadonlySet<Job> {
-  const housed = new Set<Job>();
-  for (let left = group; left.length > 0; left = left.filter((job) => !housed.has(job))) {
+  const placedJobs = new Set<Job>();
+  for (
+    let remaining = group;
+    remaining.length > 0;
+    remaining = remaining.filter((job) => !placedJobs.has(job))
+  ) {
     const offers = candidates.map((candidate) => {
-      const units = candidate.size;
-      const joined = join(left, candidate);
-      for (const job of joined) candidate.placed.remove(job);
-      return { candidate, joined, units };
+      const unitCount = candidate.size;
+      const added = tryPlace(remaining, candidate);
+      for (const job of added) candidate.placed.remove(job);
+      return { candidate, joined: added, units: unitCount };
     });
     const best = offers.reduce<(typeof offers)[number] | undefined>(
-      (one, other) => (one === undefined || isBetter(other, one) ? other : one),
+      (bestSoFar, offer) =>
+        bestSoFar === undefined || isBetterOffer(offer, bestSoFar) ? offer : bestSoFar,
       undefined,
     );
     if (best === undefined || best.joined.length === 0) break;
     for (const job of best.joined) {
       best.candidate.placed.add(job);
-      housed.add(job);
+      placedJobs.add(job);
     }
   }
-  return housed;
+  return placedJobs;
 }
 
 type Offer = { readonly joined: readonly Job[]; readonly units: number };
 
-function isBetter(one: Offer, other: Offer): boolean {
-  if (one.joined.length !== other.joined.length) return one.joined.length > other.joined.length;
-  return one.units < other.units;
+function isBetterOffer(offer: Offer, other: Offer): boolean {
+  if (offer.joined.length !== other.joined.length) return offer.joined.length > other.joined.length;
+  return offer.units < other.units;
 }
 
 /** Places on the candidate those units of a group that fit, each together with the peers that it needs. */
-function join(group: readonly Job[], candidate: Candidate): readonly Job[] {
-  const others = new Map(group.map((job) => [job.name, job]));
+function tryPlace(group: readonly Job[], candidate: Candidate): readonly Job[] {
+  const jobsByName = new Map(group.map((job) => [job.name, job]));
   return group.flatMap((first) => {
-    const joined: Job[] = [];
-    const wanted = new Set([first.name]);
-    for (const name of wanted) {
+    const added: Job[] = [];
+    const required = new Set([first.name]);
+    for (const name of required) {
       if (candidate.has(name)) continue;
-      const job = others.get(name);
+      const job = jobsByName.get(name);
       if (job === undefined || candidate.problem(job) !== undefined) {
-        for (const one of joined) candidate.placed.remove(one);
+        for (const addedJob of added) candidate.placed.remove(addedJob);
         return [];
       }
       candidate.placed.add(job);
-      joined.push(job);
-      for (const peer of job.requirements.peers) wanted.add(peer);
+      added.push(job);
+      for (const peer of job.requirements.peers) required.add(peer);
     }
-    return joined;
+    return added;
   });
 }
 
@@ -155,23 +160,21 @@ function sortedBy<T>(values: readonly T[], key: (value: T) => string): T[] {
  * Partitions the units into groups that must share a machine because of `MachineOf=`. Groups are
  * ordered by their first unit, and the units in a group by name.
  */
-function groupsOf(jobs: ReadonlyMap<string, Job>): readonly (readonly Job[])[] {
-  const neighbours = new Map<string, Set<string>>(
-    [...jobs.keys()].map((name) => [name, new Set()]),
-  );
+function groupByPeers(jobs: ReadonlyMap<string, Job>): readonly (readonly Job[])[] {
+  const neighbors = new Map<string, Set<string>>([...jobs.keys()].map((name) => [name, new Set()]));
   for (const { name, requirements } of jobs.values()) {
     for (const peer of requirements.peers) {
-      const peers = neighbours.get(peer);
+      const peers = neighbors.get(peer);
       if (peers === undefined) continue;
       peers.add(name);
-      neighbours.get(name)?.add(peer);
+      neighbors.get(name)?.add(peer);
     }
   }
   const grouped = new Set<string>();
   return [...jobs.keys()].flatMap((first) => {
     if (grouped.has(first)) return [];
     const group = new Set([first]);
-    for (const name of group) for (const next of neighbours.get(name) ?? []) group.add(next);
+    for (const name of group) for (const next of neighbors.get(name) ?? []) group.add(next);
     for (const name of group) grouped.add(name);
     return [[...group].sort().flatMap((name) => jobs.get(name) ?? [])];
   });

@@ -23,13 +23,13 @@ export class Relations {
       ),
     );
     for (const [text, pattern] of conflicts) {
-      for (const name of this.#matching(pattern)) addTo(this.#conflictPatterns, name, text);
+      for (const name of this.#matchingNames(pattern)) addTo(this.#conflictPatterns, name, text);
     }
     const replacing = jobs.filter(({ requirements }) => requirements.replaces.length > 0);
     for (const { name, requirements } of replacing) {
       this.#replaced.set(
         name,
-        new Set(requirements.replaces.flatMap((one) => this.#matching(one))),
+        new Set(requirements.replaces.flatMap((pattern) => this.#matchingNames(pattern))),
       );
     }
     const peers = new Map(jobs.map(({ name, requirements }) => [name, requirements.peers]));
@@ -37,17 +37,17 @@ export class Relations {
     for (const job of jobs) {
       if (job.requirements.peers.length === 0) continue;
       const needed = [...reachable(job.name, peers)].flatMap((name) => byName.get(name) ?? []);
-      const excluded = needed.find(
-        (peer) => peer !== job && (excludes(job, peer) || excludes(peer, job)),
+      const conflictingPeer = needed.find(
+        (peer) => peer !== job && (conflictsWith(job, peer) || conflictsWith(peer, job)),
       );
-      if (excluded !== undefined) this.#contradictions.set(job.name, excluded.name);
+      if (conflictingPeer !== undefined) this.#contradictions.set(job.name, conflictingPeer.name);
     }
     for (const [name, replaced] of this.#replaced) {
       const needed = reachable(name, peers);
-      const losers = [...replaced].filter(
+      const displaced = [...replaced].filter(
         (other) => !needed.has(other) && !reachable(other, this.#replaced).has(name),
       );
-      for (const other of losers) addTo(this.#replacers, other, name);
+      for (const other of displaced) addTo(this.#replacers, other, name);
     }
   }
 
@@ -70,21 +70,21 @@ export class Relations {
     return this.#replacers.get(name) ?? [];
   }
 
-  #matching(pattern: Pattern): readonly string[] {
-    const known = this.#matches.get(pattern.text);
-    if (known !== undefined) return known;
-    const found: string[] = [];
-    for (let at = this.#firstFrom(pattern.prefix); at < this.#names.length; at += 1) {
-      const name = this.#names[at] ?? '';
+  #matchingNames(pattern: Pattern): readonly string[] {
+    const cached = this.#matches.get(pattern.text);
+    if (cached !== undefined) return cached;
+    const matches: string[] = [];
+    for (let index = this.#lowerBound(pattern.prefix); index < this.#names.length; index += 1) {
+      const name = this.#names[index] ?? '';
       if (!name.startsWith(pattern.prefix)) break;
-      if (pattern.matches(name)) found.push(name);
+      if (pattern.matches(name)) matches.push(name);
     }
-    this.#matches.set(pattern.text, found);
-    return found;
+    this.#matches.set(pattern.text, matches);
+    return matches;
   }
 
   /** Returns the index of the first name that does not sort before `prefix`. */
-  #firstFrom(prefix: string): number {
+  #lowerBound(prefix: string): number {
     let [low, high] = [0, this.#names.length];
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -95,14 +95,14 @@ export class Relations {
   }
 }
 
-function excludes({ requirements }: Job, { name }: Job): boolean {
+function conflictsWith({ requirements }: Job, { name }: Job): boolean {
   return requirements.conflicts.some((pattern) => pattern.matches(name));
 }
 
 /** Returns `from` and all names that can be reached from it. */
 function reachable(from: string, next: ReadonlyMap<string, Iterable<string>>): ReadonlySet<string> {
   const seen = new Set([from]);
-  for (const name of seen) for (const one of next.get(name) ?? []) seen.add(one);
+  for (const name of seen) for (const successor of next.get(name) ?? []) seen.add(successor);
   return seen;
 }
 

@@ -20,7 +20,7 @@ export class ApiDriver implements Fleet {
   readonly #requests: ApiRequests;
   readonly #signal: AbortSignal;
   readonly #events: ApiDriverEvents;
-  #isStaleTold = false;
+  #hasReportedStale = false;
 
   /** Aborting `signal` ends any log that is being followed. */
   constructor(requests: ApiRequests, signal: AbortSignal, events: ApiDriverEvents) {
@@ -34,8 +34,8 @@ export class ApiDriver implements Fleet {
   }
 
   async unit(name: string): Promise<UnitView | undefined> {
-    const answer = await this.#requests.exchange('GET', unitPath(name));
-    return isMissing(answer) ? undefined : this.#read(answer, readUnit);
+    const response = await this.#requests.exchange('GET', unitPath(name));
+    return isMissing(response) ? undefined : this.#read(response, readUnit);
   }
 
   /** Filters the list of states, because fleet 1.0 cannot report on a single unit that has no state. */
@@ -54,47 +54,47 @@ export class ApiDriver implements Fleet {
   }
 
   async setTargetState(name: string, desiredState: TargetState): Promise<boolean> {
-    const answer = await this.#requests.exchange('PUT', unitPath(name), { desiredState, name });
+    const response = await this.#requests.exchange('PUT', unitPath(name), { desiredState, name });
     // fleet treats a state change for an unknown unit as creating one without contents, and
     // responds with 409.
-    if (isMissing(answer) || answer.status === 409) return false;
-    this.#check(answer);
+    if (isMissing(response) || response.status === 409) return false;
+    this.#check(response);
     return true;
   }
 
   async startAgain(name: string, command: StartRequest['command']): Promise<boolean> {
-    const answer = await this.#requests.exchange('POST', extensionPath(name, command));
-    if (isUnknownPath(answer)) return false;
-    this.#check(answer);
+    const response = await this.#requests.exchange('POST', extensionPath(name, command));
+    if (isUnknownPath(response)) return false;
+    this.#check(response);
     return true;
   }
 
   async destroyUnit(name: string): Promise<boolean> {
-    const answer = await this.#requests.exchange('DELETE', unitPath(name));
-    if (isMissing(answer)) return false;
-    this.#check(answer);
+    const response = await this.#requests.exchange('DELETE', unitPath(name));
+    if (isMissing(response)) return false;
+    this.#check(response);
     return true;
   }
 
   async explain(name: string): Promise<Explanation | undefined> {
-    const answer = await this.#requests.exchange('GET', extensionPath(name, 'explain'));
-    return answer.status === 404 ? undefined : this.#read(answer, readExplanation);
+    const response = await this.#requests.exchange('GET', extensionPath(name, 'explain'));
+    return response.status === 404 ? undefined : this.#read(response, readExplanation);
   }
 
   async report(
     { unit, machineId }: UnitPlace,
-    wanted: Report,
+    report: Report,
   ): Promise<AsyncIterable<string> | undefined> {
     const query = new URLSearchParams({ machineID: machineId });
-    if (wanted.kind === 'log') {
-      query.set('lines', String(wanted.lines));
-      query.set('follow', String(wanted.follow));
+    if (report.kind === 'log') {
+      query.set('lines', String(report.lines));
+      query.set('follow', String(report.follow));
     }
-    const path = `${extensionPath(unit, wanted.kind)}?${query.toString()}`;
-    const response = await this.#requests.open('GET', path, { signal: this.#signal });
-    if (response.statusCode === 200) return response.setEncoding('utf8') as AsyncIterable<string>;
-    const answer = { status: response.statusCode ?? 0, age: undefined, body: await text(response) };
-    if (!isUnknownPath(answer)) this.#check(answer);
+    const path = `${extensionPath(unit, report.kind)}?${query.toString()}`;
+    const stream = await this.#requests.open('GET', path, { signal: this.#signal });
+    if (stream.statusCode === 200) return stream.setEncoding('utf8') as AsyncIterable<string>;
+    const response = { status: stream.statusCode ?? 0, age: undefined, body: await text(stream) };
+    if (!isUnknownPath(response)) this.#check(response);
     return undefined;
   }
 
@@ -116,35 +116,39 @@ export class ApiDriver implements Fleet {
       if (typeof token === 'string') query.set('nextPageToken', token);
       const path = `/fleet/v1/${resource}${query.size === 0 ? '' : `?${query.toString()}`}`;
       const page = this.#read(await this.#requests.exchange('GET', path), object);
-      const all: unknown = page[field] ?? [];
-      if (Array.isArray(all)) items.push(...all.flatMap((one) => readItem(one) ?? []));
+      const pageItems: unknown = page[field] ?? [];
+      if (Array.isArray(pageItems))
+        items.push(...pageItems.flatMap((item) => readItem(item) ?? []));
       token = page['nextPageToken'];
     } while (token !== undefined);
     return items;
   }
 
-  #read<T>(answer: ApiAnswer, readJson: (json: unknown) => T | undefined): T {
-    this.#check(answer);
-    if (answer.age !== undefined && !this.#isStaleTold) {
-      this.#isStaleTold = true;
-      this.#events.onStale(answer.age);
+  #read<T>(response: ApiAnswer, readJson: (json: unknown) => T | undefined): T {
+    this.#check(response);
+    if (response.age !== undefined && !this.#hasReportedStale) {
+      this.#hasReportedStale = true;
+      this.#events.onStale(response.age);
     }
-    const read = readJson(parsed(answer.body));
-    if (read !== undefined) return read;
-    throw this.#refused(`${answer.status} with ${JSON.stringify(answer.body.slice(0, 200))}`);
+    const value = readJson(tryParseJson(response.body));
+    if (value !== undefined) return value;
+    throw this.#apiError(`${response.status} with ${JSON.stringify(response.body.slice(0, 200))}`);
   }
 
-  #check(answer: ApiAnswer): void {
-    if (answer.status < 300) return;
-    const { status, body } = answer;
-    const message = messageOf(answer);
-    if (message !== undefined) throw this.#refused(`${status}: ${message}`);
+  #check(response: ApiAnswer): void {
+    if (response.status < 300) return;
+    const { status, body } = response;
+    const message = parseErrorMessage(response);
+    if (message !== undefined) throw this.#apiError(`${status}: ${message}`);
     const hint = /^404 page not found/.test(body) ? '. For etcd, add --driver=etcd' : '';
-    throw this.#refused(`${status} with ${JSON.stringify(body.slice(0, 200))}${hint}`);
+    throw this.#apiError(`${status} with ${JSON.stringify(body.slice(0, 200))}${hint}`);
   }
 
-  #refused(answer: string): FleetError {
-    return new FleetError('E_FLEET_API', `fleetd at ${this.#requests.name} returned ${answer}`);
+  #apiError(description: string): FleetError {
+    return new FleetError(
+      'E_FLEET_API',
+      `fleetd at ${this.#requests.name} returned ${description}`,
+    );
   }
 }
 
@@ -152,26 +156,26 @@ function unitPath(name: string): string {
   return `/fleet/v1/units/${encodeURIComponent(name)}`;
 }
 
-function extensionPath(name: string, what: string): string {
-  return `/ext/v1/units/${encodeURIComponent(name)}/${what}`;
+function extensionPath(name: string, action: string): string {
+  return `/ext/v1/units/${encodeURIComponent(name)}/${action}`;
 }
 
 /** Returns undefined if the body is not a fleet API error. */
-function messageOf({ body }: ApiAnswer): string | undefined {
-  const message = object(object(parsed(body))?.['error'])?.['message'];
+function parseErrorMessage({ body }: ApiAnswer): string | undefined {
+  const message = object(object(tryParseJson(body))?.['error'])?.['message'];
   return typeof message === 'string' ? message : undefined;
 }
 
 /** Whether the API knows the path but the resource does not exist. */
-function isMissing(answer: ApiAnswer): boolean {
-  return answer.status === 404 && (messageOf(answer) ?? '') !== '';
+function isMissing(response: ApiAnswer): boolean {
+  return response.status === 404 && (parseErrorMessage(response) ?? '') !== '';
 }
 
-function isUnknownPath(answer: ApiAnswer): boolean {
-  return answer.status === 404 && !isMissing(answer);
+function isUnknownPath(response: ApiAnswer): boolean {
+  return response.status === 404 && !isMissing(response);
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {

@@ -8,22 +8,22 @@ import type { Flag } from './command-table.js';
 
 /** Flag values, with defaults for the flags that were not given. */
 export class Flags {
-  readonly #given: ReadonlyMap<string, string>;
-  readonly #known: readonly Flag[];
+  readonly #values: ReadonlyMap<string, string>;
+  readonly #definitions: readonly Flag[];
 
-  constructor(given: ReadonlyMap<string, string>, known: readonly Flag[]) {
-    this.#given = given;
-    this.#known = known;
+  constructor(values: ReadonlyMap<string, string>, definitions: readonly Flag[]) {
+    this.#values = values;
+    this.#definitions = definitions;
   }
 
   /** Returns the explicitly given value, or undefined if the flag was not set. */
   given(name: string): string | undefined {
-    return this.#given.get(name);
+    return this.#values.get(name);
   }
 
   /** Returns the value or its default, or an empty string if there is neither. */
   text(name: string): string {
-    return this.given(name) ?? this.#known.find((flag) => flag.name === name)?.fallback ?? '';
+    return this.given(name) ?? this.#definitions.find((flag) => flag.name === name)?.fallback ?? '';
   }
 
   number(name: string): number {
@@ -49,43 +49,46 @@ const allFlags = [...globalFlags, ...Object.values(commands).flatMap(({ flags })
 
 /** Throws `FleetError` E_FLEETCTL_USAGE for an invalid command line. */
 export function readCommandLine(args: readonly string[], environment: Environment): CommandLine {
-  const given = new Map<string, string>();
-  const words: string[] = [];
+  const values = new Map<string, string>();
+  const positionals: string[] = [];
   let command = '';
-  for (const token of tokensOf(args)) {
+  for (const token of tokenize(args)) {
     if (token.kind === 'option-terminator') continue;
     if (token.kind === 'option') {
       const [name, value] = readFlag(token);
-      given.set(name, value);
+      values.set(name, value);
     } else if (command === '') {
-      command = fullName(token.value);
-    } else if (command === 'ssh' && words.length === (hasTarget(given) ? 0 : 1)) {
+      command = resolveCommand(token.value);
+    } else if (command === 'ssh' && positionals.length === (hasTarget(values) ? 0 : 1)) {
       // The remaining arguments are the remote command line.
-      words.push(...args.slice(token.index));
+      positionals.push(...args.slice(token.index));
       break;
     } else {
-      words.push(token.value);
+      positionals.push(token.value);
     }
   }
-  const known = [...globalFlags, ...(commands[command]?.flags ?? [])];
-  const foreign = [...given.keys()].find((name) => known.every((flag) => flag.name !== name));
-  if (foreign !== undefined) throw usage(`${command} has no flag --${foreign}`, command);
+  const definitions = [...globalFlags, ...(commands[command]?.flags ?? [])];
+  const unsupportedFlag = [...values.keys()].find((name) =>
+    definitions.every((flag) => flag.name !== name),
+  );
+  if (unsupportedFlag !== undefined)
+    throw usageError(`${command} has no flag --${unsupportedFlag}`, command);
   for (const { name, value } of globalFlags) {
     const variable = `FLEETCTL_${name.toUpperCase().replaceAll('-', '_')}`;
     const text = environment[variable] ?? '';
-    if (text === '' || given.has(name)) continue;
-    given.set(name, checked(variable, text, value));
+    if (text === '' || values.has(name)) continue;
+    values.set(name, validateValue(variable, text, value));
   }
-  return { command, flags: new Flags(given, known), words };
+  return { command, flags: new Flags(values, definitions), words: positionals };
 }
 
-function hasTarget(given: ReadonlyMap<string, string>): boolean {
-  return given.has('machine') || given.has('unit');
+function hasTarget(values: ReadonlyMap<string, string>): boolean {
+  return values.has('machine') || values.has('unit');
 }
 
 type Tokens = NonNullable<ReturnType<typeof parseArgs>['tokens']>;
 
-function tokensOf(args: readonly string[]): Tokens {
+function tokenize(args: readonly string[]): Tokens {
   const options: NonNullable<Parameters<typeof parseArgs>[0]>['options'] = {};
   for (const { name, short, value } of allFlags) {
     const type = value === undefined ? 'boolean' : 'string';
@@ -98,32 +101,35 @@ function tokensOf(args: readonly string[]): Tokens {
 
 function readFlag(token: Extract<Tokens[number], { kind: 'option' }>): readonly [string, string] {
   const { name, rawName, value } = token;
-  const flag = allFlags.find((one) => one.name === name || one.short === name);
-  if (flag === undefined) throw usage(`unknown flag ${rawName}`);
-  if (flag.value !== undefined && value === undefined) throw usage(`${rawName} needs a value`);
-  return [flag.name, checked(rawName, value ?? 'true', flag.value)];
+  const flag = allFlags.find((candidate) => candidate.name === name || candidate.short === name);
+  if (flag === undefined) throw usageError(`unknown flag ${rawName}`);
+  if (flag.value !== undefined && value === undefined) throw usageError(`${rawName} needs a value`);
+  return [flag.name, validateValue(rawName, value ?? 'true', flag.value)];
 }
 
-function checked(where: string, text: string, kind: Flag['value']): string {
-  const shown = `${where}: ${JSON.stringify(text)}`;
-  if (kind === 'number' && !/^\d+(\.\d+)?$/.test(text)) throw usage(`${shown} is not a number`);
+function validateValue(source: string, text: string, kind: Flag['value']): string {
+  const label = `${source}: ${JSON.stringify(text)}`;
+  if (kind === 'number' && !/^\d+(\.\d+)?$/.test(text))
+    throw usageError(`${label} is not a number`);
   if (kind !== undefined) return text;
   const isOn = parseGoBoolean(text);
-  if (isOn === undefined) throw usage(`${shown} must be true or false`);
+  if (isOn === undefined) throw usageError(`${label} must be true or false`);
   return String(isOn);
 }
 
 /** Returns the command whose name is `prefix` or starts with it. */
-function fullName(word: string): string {
-  if (commands[word] !== undefined) return word;
-  const [only, ...more] = Object.keys(commands).filter((name) => name.startsWith(word));
-  if (only === undefined) throw usage(`unknown command ${JSON.stringify(word)}`);
-  if (more.length > 0)
-    throw usage(`${word} is ambiguous: it could be ${[only, ...more].join(' or ')}`);
-  return only;
+function resolveCommand(prefix: string): string {
+  if (commands[prefix] !== undefined) return prefix;
+  const [match, ...otherMatches] = Object.keys(commands).filter((name) => name.startsWith(prefix));
+  if (match === undefined) throw usageError(`unknown command ${JSON.stringify(prefix)}`);
+  if (otherMatches.length > 0)
+    throw usageError(
+      `${prefix} is ambiguous: it could be ${[match, ...otherMatches].join(' or ')}`,
+    );
+  return match;
 }
 
-function usage(problem: string, command = ''): FleetError {
+function usageError(problem: string, command = ''): FleetError {
   const help = command === '' ? 'fleetctl --help' : `fleetctl ${command} --help`;
   return new FleetError('E_FLEETCTL_USAGE', `${problem}. See ${help}`);
 }

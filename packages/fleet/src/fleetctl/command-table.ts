@@ -79,17 +79,17 @@ export const globalFlags: readonly Flag[] = [
   { name: 'etcd-keyfile', value: 'text', usage: 'deprecated: use --key-file' },
 ];
 
-const full: Flag = { name: 'full', short: 'l', usage: 'do not shorten fields' };
-const noLegend: Flag = { name: 'no-legend', usage: 'omit the column headers' };
-const sign: Flag = { name: 'sign', usage: 'deprecated: units cannot be signed' };
-const replace: Flag = { name: 'replace', usage: 'replace units whose files have changed' };
-const sshPort: Flag = {
+const fullFlag: Flag = { name: 'full', short: 'l', usage: 'do not shorten fields' };
+const noLegendFlag: Flag = { name: 'no-legend', usage: 'omit the column headers' };
+const signFlag: Flag = { name: 'sign', usage: 'deprecated: units cannot be signed' };
+const replaceFlag: Flag = { name: 'replace', usage: 'replace units whose files have changed' };
+const sshPortFlag: Flag = {
   name: 'ssh-port',
   value: 'number',
   fallback: '22',
   usage: 'SSH port on the machines',
 };
-const blocking: readonly Flag[] = [
+const blockingFlags: readonly Flag[] = [
   {
     name: 'block-attempts',
     value: 'number',
@@ -99,76 +99,80 @@ const blocking: readonly Flag[] = [
   { name: 'no-block', usage: 'do not wait' },
 ];
 
-function fields(all: string, fallback: string): Flag {
-  return { name: 'fields', value: 'text', fallback, usage: `columns to print, from: ${all}` };
+function fieldsFlag(available: string, fallback: string): Flag {
+  return { name: 'fields', value: 'text', fallback, usage: `columns to print, from: ${available}` };
 }
 
-const startsFiles =
+const unitArgumentHelp =
   'UNIT is a file, or the name of a unit in the cluster. An instance such as web@1 is created from its\n' +
   'template web@.service.';
-const neverWaitsForGlobal = 'Waits for the operation to complete, except for global units.';
+const waitHelp = 'Waits for the operation to complete, except for global units.';
 
 /** The commands, in the order in which help lists them. */
 export const commands: Readonly<Record<string, Command>> = {
   'list-machines': {
     summary: 'List the machines of the cluster',
     words: '',
-    flags: [full, noLegend, fields('machine,ip,metadata', 'machine,ip,metadata')],
+    flags: [fullFlag, noLegendFlag, fieldsFlag('machine,ip,metadata', 'machine,ip,metadata')],
   },
   'list-units': {
     summary: 'List the units that machines have loaded, with their states',
     words: '',
-    flags: [full, noLegend, fields('unit,load,active,sub,machine,hash', 'unit,machine,active,sub')],
+    flags: [
+      fullFlag,
+      noLegendFlag,
+      fieldsFlag('unit,load,active,sub,machine,hash', 'unit,machine,active,sub'),
+    ],
   },
   'list-unit-files': {
     summary: 'List all units submitted to the cluster',
     words: '',
     flags: [
-      full,
-      noLegend,
-      fields('unit,hash,dstate,state,target,desc,global', 'unit,hash,dstate,state,target'),
+      fullFlag,
+      noLegendFlag,
+      fieldsFlag('unit,hash,dstate,state,target,desc,global', 'unit,hash,dstate,state,target'),
     ],
   },
   submit: {
     summary: 'Upload units to the cluster without placing them',
     words: 'UNIT...',
-    description: startsFiles,
-    flags: [replace, sign],
+    description: unitArgumentHelp,
+    flags: [replaceFlag, signFlag],
   },
   load: {
     summary: 'Place units on machines without starting them',
     words: 'UNIT...',
-    description: `${startsFiles}\n${neverWaitsForGlobal}`,
-    flags: [replace, ...blocking, sign],
+    description: `${unitArgumentHelp}\n${waitHelp}`,
+    flags: [replaceFlag, ...blockingFlags, signFlag],
   },
   start: {
     summary: 'Start units',
     words: 'UNIT...',
-    description: `${startsFiles}\n${neverWaitsForGlobal}`,
-    flags: [replace, ...blocking, sign],
+    description: `${unitArgumentHelp}\n${waitHelp}`,
+    flags: [replaceFlag, ...blockingFlags, signFlag],
   },
   stop: {
     summary: 'Stop units and keep them loaded on their machines',
     words: 'UNIT...',
-    description: neverWaitsForGlobal,
-    flags: blocking,
+    description: waitHelp,
+    flags: blockingFlags,
   },
   restart: {
     summary: 'Stop and start units, one after the other',
     words: 'UNIT...',
-    description: neverWaitsForGlobal,
-    flags: blocking,
+    description: waitHelp,
+    flags: blockingFlags,
   },
   unload: {
     summary: 'Stop units and unload them from their machines',
     words: 'UNIT...',
-    description: neverWaitsForGlobal,
-    flags: blocking,
+    description: waitHelp,
+    flags: blockingFlags,
   },
   destroy: {
     summary: 'Stop units and remove them from the cluster',
     words: 'UNIT...',
-    flags: blocking,
+    flags: blockingFlags,
   },
   cat: { summary: 'Print the contents of a unit file', words: 'UNIT', flags: [] },
   explain: {
@@ -179,7 +183,7 @@ export const commands: Readonly<Record<string, Command>> = {
   status: {
     summary: 'Print the systemd status of units',
     words: 'UNIT...',
-    flags: [sshPort],
+    flags: [sshPortFlag],
   },
   journal: {
     summary: 'Print the log of a unit',
@@ -201,7 +205,7 @@ export const commands: Readonly<Record<string, Command>> = {
         usage: 'journalctl output format',
       },
       { name: 'sudo', usage: 'read the log as root' },
-      sshPort,
+      sshPortFlag,
     ],
   },
   ssh: {
@@ -213,7 +217,7 @@ export const commands: Readonly<Record<string, Command>> = {
       { name: 'machine', short: 'm', value: 'text', usage: 'connect to the machine with this ID' },
       { name: 'unit', short: 'u', value: 'text', usage: 'connect to the machine of this unit' },
       { name: 'forward-agent', short: 'A', usage: 'forward your ssh-agent to the machine' },
-      sshPort,
+      sshPortFlag,
     ],
   },
   'fd-forward': {

@@ -12,9 +12,9 @@ import type { Tunnel } from './tunnel.js';
 
 /** For an invalid endpoint, rejects with an error that names the invalid part. */
 export async function connect(flags: Flags, io: Io, command: string): Promise<Fleet> {
-  const [first = ''] = flags.text('endpoint').split(',');
-  const url = readEndpoint(first);
-  const driver = driverOf(flags, url);
+  const [firstEndpoint = ''] = flags.text('endpoint').split(',');
+  const url = parseEndpoint(firstEndpoint);
+  const driver = selectDriver(flags, url);
   const tls = flags.text('endpoint').includes('https:') ? readTls(flags, io) : {};
   if (driver === 'etcd') {
     if (flags.text('tunnel') !== '')
@@ -23,7 +23,7 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
     return connectRegistry(flags, io, tls);
   }
   const trace = flags.isOn('debug') ? io.stderr : (): undefined => undefined;
-  const tunnel = flags.text('tunnel') === '' ? undefined : await throughTunnel(flags, io, url);
+  const tunnel = flags.text('tunnel') === '' ? undefined : await openTunnelTo(flags, io, url);
   const address: ApiAddress =
     tunnel !== undefined
       ? { socketPath: tunnel.socketPath }
@@ -34,8 +34,8 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
             dialMap: dialMapFrom(io.environment[dialVariable]),
             tls,
           };
-  const takesStale = /^(list-|cat$)/.test(command);
-  const requests = new ApiRequests({ address, takesStale, trace });
+  const acceptsStale = /^(list-|cat$)/.test(command);
+  const requests = new ApiRequests({ address, takesStale: acceptsStale, trace });
   return new ApiDriver(requests, io.signal, {
     onStale: (age) =>
       io.stderr(`WARNING: fleetd cannot reach etcd. This data is ${age} seconds old.\n`),
@@ -43,7 +43,7 @@ export async function connect(flags: Flags, io: Io, command: string): Promise<Fl
   });
 }
 
-async function throughTunnel(flags: Flags, io: Io, url: URL): Promise<Tunnel> {
+async function openTunnelTo(flags: Flags, io: Io, url: URL): Promise<Tunnel> {
   if (url.protocol === 'https:')
     throw new Error('--tunnel supports only unix:// and http:// endpoints');
   const { openTunnel } = await import('./tunnel.js');
@@ -56,7 +56,7 @@ function isSocket({ protocol }: URL): boolean {
   return protocol === 'unix:' || protocol === 'file:';
 }
 
-function readEndpoint(text: string): URL {
+function parseEndpoint(text: string): URL {
   if (!/^[a-z][a-z\d+.-]*:\/\//i.test(text)) {
     throw new Error(`${JSON.stringify(text)}: URL scheme undefined. Begin with unix:// or http://`);
   }
@@ -71,11 +71,11 @@ function readEndpoint(text: string): URL {
   throw new Error(`${text} must begin with unix://, http:// or https://`);
 }
 
-function driverOf(flags: Flags, url: URL): 'API' | 'etcd' {
-  const given = flags.text('driver');
-  if (given === 'API' || given === 'etcd') return given;
-  if (given !== '')
-    throw new Error(`unrecognized driver ${JSON.stringify(given)}: use API or etcd`);
+function selectDriver(flags: Flags, url: URL): 'API' | 'etcd' {
+  const requested = flags.text('driver');
+  if (requested === 'API' || requested === 'etcd') return requested;
+  if (requested !== '')
+    throw new Error(`unrecognized driver ${JSON.stringify(requested)}: use API or etcd`);
   const isEtcd = ['2379', '4001'].includes(url.port) || !flags.isOn('experimental-api');
   return isEtcd ? 'etcd' : 'API';
 }

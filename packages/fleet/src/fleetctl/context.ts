@@ -13,7 +13,7 @@ export type Program = {
 /** Runs commands on the cluster's machines. Every method resolves to the exit code. */
 export interface Reach {
   /** Runs a program on the machine, without standard input. */
-  run(machineId: string, words: readonly string[]): Promise<number>;
+  run(machineId: string, argv: readonly string[]): Promise<number>;
   /** Runs `line` in the machine's shell. An empty line starts a login shell. */
   shell(machineId: string, line: string): Promise<number>;
 }
@@ -31,9 +31,9 @@ export type Io = {
    * Runs a program that inherits this process's input and output. Resolves to the exit code, and
    * rejects if the program cannot be started.
    */
-  readonly runProgram: (words: readonly string[]) => Promise<number>;
+  readonly runProgram: (argv: readonly string[]) => Promise<number>;
   /** Starts a program in the background, without input or output. */
-  readonly startProgram: (words: readonly string[]) => Program;
+  readonly startProgram: (argv: readonly string[]) => Program;
   /** Returns the ID of the local machine, or undefined if it has none. */
   readonly machineId: () => string | undefined;
   /** Runs commands on machines in place of ssh. */

@@ -20,13 +20,13 @@ export async function run(context: Context): Promise<number> {
   const names = await submitUnits(context);
   if (names === undefined) return 1;
   if (command === 'submit') return 0;
-  const judges = new Judges(context);
+  const checkers = new Judges(context);
   const changed: string[] = [];
   for (const name of names) {
     const unit = await context.fleet.unit(name);
     if (unit === undefined) throw new Error(`Unit ${name} was destroyed in the meantime`);
     const isTriggered =
-      command === 'load' ? await load(context, unit) : await start(context, unit, judges);
+      command === 'load' ? await load(context, unit) : await start(context, unit, checkers);
     if (isTriggered && isGlobal(unit)) stdout(`Triggered global unit ${name} ${command}\n`);
     else if (isTriggered) changed.push(name);
   }
@@ -34,8 +34,8 @@ export async function run(context: Context): Promise<number> {
     for (const name of changed) stdout(`Triggered unit ${name} ${command}\n`);
     return 0;
   }
-  const judge = command === 'load' ? judges.isLoaded : judges.isStarted;
-  return (await waitForUnits(context, changed, judge)) ? 0 : 1;
+  const checker = command === 'load' ? checkers.isLoaded : checkers.isStarted;
+  return (await waitForUnits(context, changed, checker)) ? 0 : 1;
 }
 
 async function load({ fleet }: Context, { name, targetState }: UnitView): Promise<boolean> {
@@ -43,17 +43,17 @@ async function load({ fleet }: Context, { name, targetState }: UnitView): Promis
 }
 
 /** Resolves to false if the unit is already running. A launched unit that has since exited is started again. */
-async function start(context: Context, unit: UnitView, judges: Judges): Promise<boolean> {
+async function start(context: Context, unit: UnitView, checkers: Judges): Promise<boolean> {
   const { fleet } = context;
   const { name, targetState, currentState, machineId, file } = unit;
   if (isGlobal(unit) && targetState === 'launched') return fleet.startAgain(name, 'start');
-  const state = (await fleet.states(name)).find((one) => one.machineId === machineId);
-  judges.remember(name, state);
+  const state = (await fleet.states(name)).find((candidate) => candidate.machineId === machineId);
+  checkers.remember(name, state);
   if (targetState !== 'launched') return fleet.setTargetState(name, 'launched');
   if (currentState !== 'launched' || state === undefined) return true;
   if (state.hash !== '' && state.hash !== file.hash) return true;
   if (state.activeState === 'active') return false;
-  if (['inactive', 'failed'].includes(state.activeState)) await relaunch(context, name, judges);
+  if (['inactive', 'failed'].includes(state.activeState)) await relaunch(context, name, checkers);
   return true;
 }
 
@@ -61,11 +61,11 @@ async function start(context: Context, unit: UnitView, judges: Judges): Promise<
  * Restarts a unit by briefly setting it to loaded, because agents only act on a change of target
  * state. Resolves to false if it did not stop.
  */
-export async function relaunch(context: Context, name: string, judges: Judges): Promise<boolean> {
+export async function relaunch(context: Context, name: string, checkers: Judges): Promise<boolean> {
   const { fleet } = context;
   await fleet.setTargetState(name, 'loaded');
   try {
-    return await waitForUnits(context, [name], judges.isStopped);
+    return await waitForUnits(context, [name], checkers.isStopped);
   } finally {
     // Relaunch even if the wait was interrupted or timed out, because the unit is meant to run.
     await fleet.setTargetState(name, 'launched');

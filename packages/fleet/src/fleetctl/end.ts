@@ -13,45 +13,45 @@ export async function run(context: Context): Promise<number> {
   if (command === 'destroy') return destroy(context, units);
   const targetState = command === 'stop' ? 'loaded' : 'inactive';
   const changed: string[] = [];
-  let isFine = true;
+  let isSuccess = true;
   for (const unit of units) {
     if (command === 'stop' && unit.targetState === 'inactive' && !isGlobal(unit)) {
       stderr(`Unable to stop unit ${unit.name} in state inactive\n`);
-      isFine = false;
+      isSuccess = false;
     }
     // Check the target state, so that a unit that is still waiting for a machine is stopped too.
-    const isDown = unit.targetState === 'inactive' || unit.targetState === targetState;
-    if (isDown || !(await context.fleet.setTargetState(unit.name, targetState))) continue;
+    const isAlreadyStopped = unit.targetState === 'inactive' || unit.targetState === targetState;
+    if (isAlreadyStopped || !(await context.fleet.setTargetState(unit.name, targetState))) continue;
     if (isGlobal(unit)) context.stdout(`Triggered global unit ${unit.name} ${command}\n`);
     else changed.push(unit.name);
   }
-  const judges = new Judges(context);
-  const judge = command === 'stop' ? judges.isStopped : judges.isUnloaded;
-  if (!(await finish(context, changed, judge)) || !isFine) return 1;
-  const what = command === 'stop' ? 'stopped' : 'unloaded';
-  stderr(`Successfully ${what} units [${changed.join(' ')}].\n`);
+  const checkers = new Judges(context);
+  const checker = command === 'stop' ? checkers.isStopped : checkers.isUnloaded;
+  if (!(await waitUnlessNoBlock(context, changed, checker)) || !isSuccess) return 1;
+  const verb = command === 'stop' ? 'stopped' : 'unloaded';
+  stderr(`Successfully ${verb} units [${changed.join(' ')}].\n`);
   return 0;
 }
 
 async function destroy(context: Context, units: readonly UnitView[]): Promise<number> {
   const { fleet, flags, stdout } = context;
-  const judges = new Judges(context);
-  let isFine = true;
+  const checkers = new Judges(context);
+  let isSuccess = true;
   for (const { name } of units) {
     await fleet.destroyUnit(name);
-    const isGone = flags.isOn('no-block') || (await waitForUnits(context, [name], judges.isGone));
+    const isGone = flags.isOn('no-block') || (await waitForUnits(context, [name], checkers.isGone));
     if (isGone) stdout(`Destroyed ${name}\n`);
-    else isFine = false;
+    else isSuccess = false;
   }
-  return isFine ? 0 : 1;
+  return isSuccess ? 0 : 1;
 }
 
-async function finish(
+async function waitUnlessNoBlock(
   context: Context,
   names: readonly string[],
-  judge: Parameters<typeof waitForUnits>[2],
+  checker: Parameters<typeof waitForUnits>[2],
 ): Promise<boolean> {
-  if (!context.flags.isOn('no-block')) return waitForUnits(context, names, judge);
+  if (!context.flags.isOn('no-block')) return waitForUnits(context, names, checker);
   for (const name of names) context.stdout(`Triggered unit ${name} ${context.command}\n`);
   return true;
 }

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Io } from './context.js';
 
-export async function forward(words: readonly string[], io: Io): Promise<number> {
-  const [path] = words;
-  if (path === undefined || words.length > 1) {
+export async function forward(args: readonly string[], io: Io): Promise<number> {
+  const [path] = args;
+  if (path === undefined || args.length > 1) {
     io.stderr('One unix socket must be provided\n');
     return 1;
   }

@@ -30,7 +30,7 @@ export interface Fleet {
    * Streams a unit's status or log from its machine. Resolves to undefined if the cluster does not
    * support this request.
    */
-  report(place: UnitPlace, wanted: Report): Promise<AsyncIterable<string> | undefined>;
+  report(location: UnitPlace, report: Report): Promise<AsyncIterable<string> | undefined>;
   close(): void;
 }
 

@@ -16,27 +16,27 @@ export function globalHelp(version: string): string {
 
 export function commandHelp(name: string, command: Command): string {
   const { summary, words, description, flags } = command;
-  const told = description === undefined ? '' : `\n${indented(description)}`;
+  const descriptionText = description === undefined ? '' : `\n${indent(description)}`;
   const line = ['fleetctl', name, flags.length === 0 ? '' : '[flags]', words];
   const options = flags.length === 0 ? '' : `OPTIONS:\n${flagLines(flags)}\n`;
   return (
     `NAME:\n\t${name} - ${summary}\n\n` +
-    `USAGE:\n\t${line.filter((part) => part !== '').join(' ')}\n${told}\n` +
+    `USAGE:\n\t${line.filter((part) => part !== '').join(' ')}\n${descriptionText}\n` +
     `${options}Options for all commands: fleetctl --help\n`
   );
 }
 
 function flagLines(flags: readonly Flag[]): string {
   const rows = flags.map(({ name, short, value, fallback, usage }) => {
-    const first = short === undefined ? '    ' : `-${short}, `;
-    const kinds = { text: ' TEXT', number: ' N' };
-    const named = `${first}--${name}${value === undefined ? '' : kinds[value]}`;
-    return [named, fallback === undefined ? usage : `${usage} (default ${fallback})`] as const;
+    const shortForm = short === undefined ? '    ' : `-${short}, `;
+    const placeholders = { text: ' TEXT', number: ' N' };
+    const signature = `${shortForm}--${name}${value === undefined ? '' : placeholders[value]}`;
+    return [signature, fallback === undefined ? usage : `${usage} (default ${fallback})`] as const;
   });
   return helpColumns('  ', rows);
 }
 
-function indented(text: string): string {
+function indent(text: string): string {
   return text
     .split('\n')
     .map((line) => `\t${line}\n`)

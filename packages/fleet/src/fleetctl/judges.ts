@@ -12,10 +12,10 @@ import type { Judge, Seen, Verdict } from './waiting.js';
  * How long an unchanged state is considered possibly stale. Machines report once per second, so a
  * request takes a while to show.
  */
-const settlingMs = 3_000;
+const settleTimeMs = 3_000;
 /** The systemd active states of a running unit. */
 export const running = ['active', 'reloading'];
-const changing = ['activating', 'deactivating', 'maintenance'];
+const transitionalStates = ['activating', 'deactivating', 'maintenance'];
 
 export class Judges {
   readonly #fleet: Context['fleet'];
@@ -23,9 +23,9 @@ export class Judges {
   readonly #clock: Clock;
   readonly #stdout: (text: string) => void;
   /** The active state of each unit before its start was requested. */
-  readonly #before = new Map<string, string | undefined>();
+  readonly #stateBeforeStart = new Map<string, string | undefined>();
   /** The current active state of each launched unit, and when it was first observed. */
-  readonly #since = new Map<string, { readonly state: string; readonly at: number }>();
+  readonly #stateSince = new Map<string, { readonly state: string; readonly at: number }>();
 
   constructor({ fleet, clock, stdout }: Pick<Context, 'fleet' | 'clock' | 'stdout'>) {
     this.#fleet = fleet;
@@ -39,59 +39,60 @@ export class Judges {
    * failure for a new one.
    */
   remember(name: string, state: UnitState | undefined): void {
-    this.#before.set(name, state?.activeState);
+    this.#stateBeforeStart.set(name, state?.activeState);
   }
 
-  readonly isStarted: Judge = async (name, seen) => {
-    const { unit } = seen;
-    if (unit === undefined) return gone;
+  readonly isStarted: Judge = async (name, observation) => {
+    const { unit } = observation;
+    if (unit === undefined) return destroyedVerdict;
     if (unit.targetState !== 'launched')
       return { kind: 'failed', why: 'was stopped in the meantime' };
-    if (unit.currentState !== 'launched') return this.#unplaced(unit);
-    if (!this.#since.has(name)) await this.#tell(unit);
-    const state = stateOf(seen);
-    const steadyMs = this.#steadyMs(name, state?.activeState ?? '');
-    const place = await this.#placeOf(unit);
-    if (state === undefined) return waiting(`has no state on ${place} yet`);
+    if (unit.currentState !== 'launched') return this.#unplacedVerdict(unit);
+    if (!this.#stateSince.has(name)) await this.#printState(unit);
+    const state = findCurrentState(observation);
+    const timeInStateMs = this.#timeInStateMs(name, state?.activeState ?? '');
+    const machine = await this.#describeMachine(unit);
+    if (state === undefined) return waiting(`has no state on ${machine} yet`);
     const { activeState, subState, loadState, hash } = state;
-    const shown = `${activeState} (${subState})`;
+    const stateText = `${activeState} (${subState})`;
     if (hash !== '' && hash !== unit.file.hash)
-      return waiting(`still has its old unit file on ${place}`);
+      return waiting(`still has its old unit file on ${machine}`);
     if (running.includes(activeState) && loadState === 'loaded') return done;
-    if (changing.includes(activeState)) return waiting(`is ${shown} on ${place}`);
-    const isNew = activeState === 'failed' && this.#before.get(name) !== 'failed';
-    if (!isNew && steadyMs < settlingMs) return waiting(`is still ${shown} on ${place}`);
+    if (transitionalStates.includes(activeState)) return waiting(`is ${stateText} on ${machine}`);
+    const isNewFailure = activeState === 'failed' && this.#stateBeforeStart.get(name) !== 'failed';
+    if (!isNewFailure && timeInStateMs < settleTimeMs)
+      return waiting(`is still ${stateText} on ${machine}`);
     if (isOneshot(unit) && activeState === 'inactive' && loadState === 'loaded') return done;
-    const what = loadState === 'loaded' ? `is ${shown}` : `cannot be loaded (${loadState})`;
-    return { kind: 'failed', why: `${what} on ${place}. See fleetctl status ${name}` };
+    const problem = loadState === 'loaded' ? `is ${stateText}` : `cannot be loaded (${loadState})`;
+    return { kind: 'failed', why: `${problem} on ${machine}. See fleetctl status ${name}` };
   };
 
   /** Done when the unit is no longer running. It stays loaded on its machine. */
-  readonly isStopped: Judge = async (name, seen) => {
-    const { unit } = seen;
-    if (unit === undefined) return gone;
-    const state = stateOf(seen);
-    const place = await this.#placeOf(unit);
-    if (unit.currentState === 'launched') return waiting(`is still launched on ${place}`);
-    if (state !== undefined && [...running, ...changing].includes(state.activeState)) {
-      return waiting(`is ${state.activeState} (${state.subState}) on ${place}`);
+  readonly isStopped: Judge = async (name, observation) => {
+    const { unit } = observation;
+    if (unit === undefined) return destroyedVerdict;
+    const state = findCurrentState(observation);
+    const machine = await this.#describeMachine(unit);
+    if (unit.currentState === 'launched') return waiting(`is still launched on ${machine}`);
+    if (state !== undefined && [...running, ...transitionalStates].includes(state.activeState)) {
+      return waiting(`is ${state.activeState} (${state.subState}) on ${machine}`);
     }
     this.remember(name, state);
-    await this.#tell(unit);
+    await this.#printState(unit);
     return done;
   };
 
-  readonly isLoaded: Judge = async (name, seen) => {
-    const { unit } = seen;
-    if (unit?.currentState === 'inactive') return this.#unplaced(unit);
-    return this.isStopped(name, seen);
+  readonly isLoaded: Judge = async (name, observation) => {
+    const { unit } = observation;
+    if (unit?.currentState === 'inactive') return this.#unplacedVerdict(unit);
+    return this.isStopped(name, observation);
   };
 
   readonly isUnloaded: Judge = async (_name, { unit }) => {
-    if (unit === undefined) return gone;
+    if (unit === undefined) return destroyedVerdict;
     if (unit.currentState !== 'inactive')
-      return waiting(`is still on ${await this.#placeOf(unit)}`);
-    await this.#tell(unit);
+      return waiting(`is still on ${await this.#describeMachine(unit)}`);
+    await this.#printState(unit);
     return done;
   };
 
@@ -102,41 +103,41 @@ export class Judges {
     return waiting(`is still on ${await this.#names.of(state.machineId)}`);
   };
 
-  #steadyMs(name: string, state: string): number {
+  #timeInStateMs(name: string, state: string): number {
     const now = this.#clock.now();
-    if (this.#since.get(name)?.state !== state) this.#since.set(name, { state, at: now });
-    return now - (this.#since.get(name)?.at ?? now);
+    if (this.#stateSince.get(name)?.state !== state) this.#stateSince.set(name, { state, at: now });
+    return now - (this.#stateSince.get(name)?.at ?? now);
   }
 
-  async #unplaced({ name, machineId }: UnitView): Promise<Verdict> {
+  async #unplacedVerdict({ name, machineId }: UnitView): Promise<Verdict> {
     if (machineId === undefined) {
-      const why = (await this.#fleet.explain(name))?.summary;
+      const reason = (await this.#fleet.explain(name))?.summary;
       return waiting(
-        `has no machine: ${why ?? 'no machine matches, or no fleetd is scheduling units'}`,
+        `has no machine: ${reason ?? 'no machine matches, or no fleetd is scheduling units'}`,
       );
     }
     return waiting(`has not been loaded by ${await this.#names.of(machineId)} yet`);
   }
 
-  async #tell(unit: UnitView): Promise<void> {
+  async #printState(unit: UnitView): Promise<void> {
     // An inactive unit may still have a machine, because the engine unschedules it a moment later.
-    const isOff = unit.currentState === 'inactive' || unit.machineId === undefined;
-    const place = isOff ? '' : ` on ${await this.#placeOf(unit)}`;
-    this.#stdout(`Unit ${unit.name} ${unit.currentState}${place}\n`);
+    const isUnplaced = unit.currentState === 'inactive' || unit.machineId === undefined;
+    const machineSuffix = isUnplaced ? '' : ` on ${await this.#describeMachine(unit)}`;
+    this.#stdout(`Unit ${unit.name} ${unit.currentState}${machineSuffix}\n`);
   }
 
-  async #placeOf({ machineId }: UnitView): Promise<string> {
+  async #describeMachine({ machineId }: UnitView): Promise<string> {
     return machineId === undefined ? 'no machine' : this.#names.of(machineId);
   }
 }
 
-const gone: Verdict = { kind: 'failed', why: 'was destroyed in the meantime' };
+const destroyedVerdict: Verdict = { kind: 'failed', why: 'was destroyed in the meantime' };
 
-function waiting(why: string): Verdict {
-  return { kind: 'waiting', why };
+function waiting(reason: string): Verdict {
+  return { kind: 'waiting', why: reason };
 }
 
-function stateOf({ unit, states }: Seen): UnitState | undefined {
+function findCurrentState({ unit, states }: Seen): UnitState | undefined {
   return states.find(({ machineId }) => machineId === unit?.machineId);
 }
 

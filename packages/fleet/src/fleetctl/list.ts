@@ -12,16 +12,16 @@ export async function run(context: Context): Promise<number> {
   const { command, fleet, flags } = context;
   const isFull = flags.isOn('full');
   const names = new MachineNames(fleet);
-  const placeOf = (id: string | undefined): string | Promise<string> =>
+  const formatMachine = (id: string | undefined): string | Promise<string> =>
     id === undefined || id === '' ? '' : names.of(id, isFull);
-  const shortHash = (hash: string): string => (isFull ? hash : hash.slice(0, 7));
+  const formatHash = (hash: string): string => (isFull ? hash : hash.slice(0, 7));
   switch (command) {
     case 'list-machines':
-      return print(context, machineColumns(isFull), () => fleet.machines());
+      return printTable(context, machineColumns(isFull), () => fleet.machines());
     case 'list-units':
-      return print(context, stateColumns(placeOf, shortHash), () => fleet.states());
+      return printTable(context, stateColumns(formatMachine, formatHash), () => fleet.states());
     default:
-      return print(context, unitColumns(placeOf, shortHash), () => fleet.units());
+      return printTable(context, unitColumns(formatMachine, formatHash), () => fleet.units());
   }
 }
 
@@ -37,26 +37,32 @@ function machineColumns(isFull: boolean): Columns<MachineView> {
   };
 }
 
-type PlaceOf = (id: string | undefined) => string | Promise<string>;
-type ShortHash = (hash: string) => string;
+type MachineFormatter = (id: string | undefined) => string | Promise<string>;
+type HashFormatter = (hash: string) => string;
 
-function stateColumns(placeOf: PlaceOf, shortHash: ShortHash): Columns<UnitState> {
+function stateColumns(
+  formatMachine: MachineFormatter,
+  formatHash: HashFormatter,
+): Columns<UnitState> {
   return {
     unit: ({ unit }) => unit,
     load: ({ loadState }) => loadState,
     active: ({ activeState }) => activeState,
     sub: ({ subState }) => subState,
-    machine: ({ machineId }) => placeOf(machineId),
-    hash: ({ hash }) => shortHash(hash),
+    machine: ({ machineId }) => formatMachine(machineId),
+    hash: ({ hash }) => formatHash(hash),
   };
 }
 
-function unitColumns(placeOf: PlaceOf, shortHash: ShortHash): Columns<UnitView> {
+function unitColumns(
+  formatMachine: MachineFormatter,
+  formatHash: HashFormatter,
+): Columns<UnitView> {
   const target = (unit: UnitView): string | Promise<string> =>
-    isGlobal(unit) ? 'global' : placeOf(unit.machineId);
+    isGlobal(unit) ? 'global' : formatMachine(unit.machineId);
   return {
     unit: ({ name }) => name,
-    hash: ({ file }) => shortHash(file.hash),
+    hash: ({ file }) => formatHash(file.hash),
     dstate: ({ targetState }) => targetState,
     state: (unit) => (isGlobal(unit) ? '' : unit.currentState),
     target,
@@ -69,28 +75,30 @@ function unitColumns(placeOf: PlaceOf, shortHash: ShortHash): Columns<UnitView> 
   };
 }
 
-async function print<T>(
+async function printTable<T>(
   { flags, stdout, stderr }: Context,
   columns: Columns<T>,
   list: () => Promise<readonly T[]>,
 ): Promise<number> {
-  const wanted = flags.text('fields').split(',');
-  const unknown = wanted.find((name) => !Object.hasOwn(columns, name));
-  if (unknown === '' && wanted.length === 1) {
+  const fields = flags.text('fields').split(',');
+  const unknownField = fields.find((name) => !Object.hasOwn(columns, name));
+  if (unknownField === '' && fields.length === 1) {
     stderr('Must define output format\n');
     return 1;
   }
-  if (unknown !== undefined) {
-    const known = Object.keys(columns).join(',');
-    stderr(`Invalid key in output format: ${JSON.stringify(unknown)}. Choose from ${known}\n`);
+  if (unknownField !== undefined) {
+    const validFields = Object.keys(columns).join(',');
+    stderr(
+      `Invalid key in output format: ${JSON.stringify(unknownField)}. Choose from ${validFields}\n`,
+    );
     return 1;
   }
   const rows: string[][] = flags.isOn('no-legend')
     ? []
-    : [wanted.map((name) => name.toUpperCase())];
+    : [fields.map((name) => name.toUpperCase())];
   for (const item of await list()) {
     const cells: string[] = [];
-    for (const name of wanted) cells.push(oneLine((await columns[name]?.(item)) ?? ''));
+    for (const name of fields) cells.push(sanitizeCell((await columns[name]?.(item)) ?? ''));
     rows.push(cells);
   }
   stdout(renderTable(rows));
@@ -98,7 +106,7 @@ async function print<T>(
 }
 
 /** Replaces control characters, so that user-provided text can neither add columns nor control the terminal. */
-function oneLine(text: string): string {
+function sanitizeCell(text: string): string {
   return text === '' ? '-' : text.replace(/\p{Cc}+/gu, ' ');
 }
 
@@ -106,19 +114,19 @@ const tabWidth = 8;
 
 /** Renders a table as fleetctl does. Columns are separated by tabs and start at multiples of 8. */
 function renderTable(rows: readonly (readonly string[])[]): string {
-  const [first = []] = rows;
-  const widths = first.map((_, column) => {
-    const longest = Math.max(...rows.map((row) => lengthOf(row[column] ?? '')));
+  const [firstRow = []] = rows;
+  const widths = firstRow.map((_, column) => {
+    const longest = Math.max(...rows.map((row) => codePointCount(row[column] ?? '')));
     return Math.ceil((longest + 1) / tabWidth) * tabWidth;
   });
   const tabs = (cell: string, column: number): string =>
-    '\t'.repeat(Math.ceil(((widths[column] ?? 0) - lengthOf(cell)) / tabWidth));
+    '\t'.repeat(Math.ceil(((widths[column] ?? 0) - codePointCount(cell)) / tabWidth));
   return rows
     .map((row) => row.map((cell, i) => (i === row.length - 1 ? cell : cell + tabs(cell, i))))
     .map((cells) => `${cells.join('')}\n`)
     .join('');
 }
 
-function lengthOf(text: string): number {
+function codePointCount(text: string): number {
   return Array.from(text).length;
 }

@@ -11,8 +11,8 @@ export function shortId(id: string, isFull = false): string {
 /** Caches the machine list, and fetches it again once for each ID that is not in the cache. */
 export class MachineNames {
   readonly #fleet: Pick<Fleet, 'machines'>;
-  #known: ReadonlyMap<string, MachineView> = new Map();
-  readonly #asked = new Set<string>();
+  #cache: ReadonlyMap<string, MachineView> = new Map();
+  readonly #fetchedIds = new Set<string>();
 
   constructor(fleet: Pick<Fleet, 'machines'>) {
     this.#fleet = fleet;
@@ -25,11 +25,11 @@ export class MachineNames {
   }
 
   async find(id: string): Promise<MachineView | undefined> {
-    if (!this.#known.has(id) && !this.#asked.has(id)) {
-      this.#asked.add(id);
+    if (!this.#cache.has(id) && !this.#fetchedIds.has(id)) {
+      this.#fetchedIds.add(id);
       const machines = await this.#fleet.machines();
-      this.#known = new Map(machines.map((machine) => [machine.id, machine]));
+      this.#cache = new Map(machines.map((machine) => [machine.id, machine]));
     }
-    return this.#known.get(id);
+    return this.#cache.get(id);
   }
 }

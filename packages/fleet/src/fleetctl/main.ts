@@ -11,8 +11,8 @@ process.once('SIGINT', () => {
   systemClock.setTimer(2_000, () => process.exit(130), { background: true });
 });
 
-function startProgram([name = '', ...words]: readonly string[]): Program {
-  const child = spawn(name, words, { stdio: ['ignore', 'ignore', 'inherit'] });
+function startProgram([name = '', ...args]: readonly string[]): Program {
+  const child = spawn(name, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   return { exitCode: exitCodeOf(child, name), stop: () => void child.kill() };
 }
 
@@ -24,7 +24,7 @@ process.exitCode = await runFleetctl(process.argv.slice(2), {
   environment: process.env,
   clock: systemClock,
   signal: interrupted.signal,
-  runProgram: ([name = '', ...words]) => exitCodeOf(spawn(name, words, { stdio: 'inherit' }), name),
+  runProgram: ([name = '', ...args]) => exitCodeOf(spawn(name, args, { stdio: 'inherit' }), name),
   startProgram,
   machineId: ownMachineId,
 });

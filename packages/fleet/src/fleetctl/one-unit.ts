@@ -6,12 +6,12 @@ import { unitNameOf } from './unit-words.js';
 
 export async function run(context: Context): Promise<number> {
   const { command, words, fleet, stdout, stderr } = context;
-  const [word] = words;
-  if (word === undefined || words.length > 1) {
+  const [arg] = words;
+  if (arg === undefined || words.length > 1) {
     stderr(`One unit ${command === 'cat' ? 'file ' : ''}must be provided\n`);
     return 1;
   }
-  const name = unitNameOf(word);
+  const name = unitNameOf(arg);
   if (command === 'explain') return explain(context, name);
   const unit = await fleet.unit(name);
   if (unit === undefined) {
@@ -23,16 +23,16 @@ export async function run(context: Context): Promise<number> {
 }
 
 async function explain({ fleet, stdout, stderr }: Context, name: string): Promise<number> {
-  const found = await fleet.explain(name);
-  if (found === undefined) {
-    const isThere = (await fleet.unit(name)) !== undefined;
-    stderr(isThere ? 'This fleetd does not support explain\n' : `Unit ${name} not found\n`);
+  const explanation = await fleet.explain(name);
+  if (explanation === undefined) {
+    const exists = (await fleet.unit(name)) !== undefined;
+    stderr(exists ? 'This fleetd does not support explain\n' : `Unit ${name} not found\n`);
     return 1;
   }
-  stdout(`${name}: ${found.summary}\n`);
+  stdout(`${name}: ${explanation.summary}\n`);
   const names = new MachineNames(fleet);
-  for (const [id, why] of found.machines) {
-    stdout(`  ${await names.of(id)}: ${why ?? 'it can run there'}\n`);
+  for (const [id, reason] of explanation.machines) {
+    stdout(`  ${await names.of(id)}: ${reason ?? 'it can run there'}\n`);
   }
   return 0;
 }

@@ -10,7 +10,7 @@ import { quoted, runSsh } from './ssh-program.js';
 import { unitNameOf } from './unit-words.js';
 
 /** The exit code of systemctl for a unit that is not running. */
-const notRunning = 3;
+const notRunningExitCode = 3;
 
 export async function run(context: Context): Promise<number> {
   const { command, words, fleet, stdout, stderr } = context;
@@ -21,26 +21,26 @@ export async function run(context: Context): Promise<number> {
   let exitCode = 0;
   for (const [i, name] of words.map(unitNameOf).entries()) {
     const unit = await fleet.unit(name);
-    const machines = unit === undefined ? [] : await machinesOf(context, unit);
-    const problem = problemOf(command, name, unit, machines);
+    const machines = unit === undefined ? [] : await findMachineIds(context, unit);
+    const problem = checkReportable(command, name, unit, machines);
     if (problem !== undefined) {
       stderr(`${problem}\n`);
       return 1;
     }
     for (const [j, machineId] of machines.entries()) {
       if (i + j > 0) stdout('\n');
-      exitCode = (await tell(context, name, machineId)) || exitCode;
+      exitCode = (await printReport(context, name, machineId)) || exitCode;
     }
   }
   return exitCode;
 }
 
-async function machinesOf({ fleet }: Context, unit: UnitView): Promise<readonly string[]> {
+async function findMachineIds({ fleet }: Context, unit: UnitView): Promise<readonly string[]> {
   if (isGlobal(unit)) return (await fleet.states(unit.name)).map(({ machineId }) => machineId);
   return unit.currentState === 'inactive' || unit.machineId === undefined ? [] : [unit.machineId];
 }
 
-function problemOf(
+function checkReportable(
   command: string,
   name: string,
   unit: UnitView | undefined,
@@ -54,39 +54,39 @@ function problemOf(
   return `Unit ${name} does not appear to be ${command === 'journal' ? 'running' : 'loaded'}.`;
 }
 
-async function tell(context: Context, unit: string, machineId: string): Promise<number> {
+async function printReport(context: Context, unit: string, machineId: string): Promise<number> {
   const { command, flags, fleet, stdout } = context;
-  const wanted: Report =
+  const request: Report =
     command === 'status'
       ? { kind: 'status' }
       : { kind: 'log', lines: flags.number('lines'), follow: flags.isOn('follow') };
   // Only journalctl supports the other output formats.
-  const isOffered = command === 'status' || flags.text('output') === 'short';
-  const report = isOffered ? await fleet.report({ unit, machineId }, wanted) : undefined;
-  if (report === undefined) return askSystemd(context, unit, machineId);
+  const isServedByFleetd = command === 'status' || flags.text('output') === 'short';
+  const report = isServedByFleetd ? await fleet.report({ unit, machineId }, request) : undefined;
+  if (report === undefined) return querySystemd(context, unit, machineId);
   for await (const text of report) stdout(text);
   if (command === 'journal') return 0;
-  const state = (await fleet.states(unit)).find((one) => one.machineId === machineId);
-  return running.includes(state?.activeState ?? '') ? 0 : notRunning;
+  const state = (await fleet.states(unit)).find((candidate) => candidate.machineId === machineId);
+  return running.includes(state?.activeState ?? '') ? 0 : notRunningExitCode;
 }
 
-async function askSystemd(context: Context, unit: string, machineId: string): Promise<number> {
+async function querySystemd(context: Context, unit: string, machineId: string): Promise<number> {
   const { command, fleet, reach, runProgram, stderr } = context;
-  const words =
-    command === 'status' ? ['systemctl', 'status', '-l', unit] : journalWords(context, unit);
-  if (reach !== undefined) return reach.run(machineId, words);
-  if (machineId === context.machineId()) return runProgram(words);
+  const argv =
+    command === 'status' ? ['systemctl', 'status', '-l', unit] : journalctlCommand(context, unit);
+  if (reach !== undefined) return reach.run(machineId, argv);
+  if (machineId === context.machineId()) return runProgram(argv);
   const address = (await new MachineNames(fleet).find(machineId))?.publicIp ?? '';
-  if (address !== '') return runSsh(context, address, words.map(quoted));
+  if (address !== '') return runSsh(context, address, argv.map(quoted));
   stderr(`Could not determine address of machine ${machineId}.\n`);
   return 1;
 }
 
-function journalWords({ flags }: Context, unit: string): readonly string[] {
-  const words = ['journalctl', '--unit', unit, '--no-pager', '-n', flags.text('lines')];
+function journalctlCommand({ flags }: Context, unit: string): readonly string[] {
+  const argv = ['journalctl', '--unit', unit, '--no-pager', '-n', flags.text('lines')];
   return [
     ...(flags.isOn('sudo') ? ['sudo'] : []),
-    ...words,
+    ...argv,
     '--output',
     flags.text('output'),
     ...(flags.isOn('follow') ? ['-f'] : []),

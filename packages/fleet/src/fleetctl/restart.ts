@@ -15,13 +15,13 @@ export async function run(context: Context): Promise<number> {
   }
   const names = await submitUnits(context);
   if (names === undefined) return 1;
-  let isFine = true;
+  let isSuccess = true;
   for (const name of names) {
     const unit = await context.fleet.unit(name);
     if (unit === undefined) throw new Error(`Unit ${name} was destroyed in the meantime`);
-    if (!(await restart(context, unit))) isFine = false;
+    if (!(await restart(context, unit))) isSuccess = false;
   }
-  return isFine ? 0 : 1;
+  return isSuccess ? 0 : 1;
 }
 
 /** Resolves to false on failure. An inactive unit is skipped, which fleet does not count as a failure. */
@@ -40,12 +40,12 @@ async function restart(context: Context, unit: UnitView): Promise<boolean> {
     stderr(`This fleetd cannot restart global units. Use fleetctl stop ${name}, then start\n`);
     return false;
   }
-  const judges = new Judges(context);
+  const checkers = new Judges(context);
   if (targetState === 'loaded') {
-    judges.remember(name, (await fleet.states(name))[0]);
+    checkers.remember(name, (await fleet.states(name))[0]);
     await fleet.setTargetState(name, 'launched');
-  } else if (!(await relaunch(context, name, judges))) return false;
-  if (!flags.isOn('no-block')) return waitForUnits(context, [name], judges.isStarted);
+  } else if (!(await relaunch(context, name, checkers))) return false;
+  if (!flags.isOn('no-block')) return waitForUnits(context, [name], checkers.isStarted);
   stdout(`Triggered unit ${name} restart\n`);
   return true;
 }

@@ -23,19 +23,23 @@ export async function runFleetctl(args: readonly string[], io: Io): Promise<numb
 }
 
 /** Returns the help or version text, which needs no cluster, or undefined for any other command. */
-export async function told({ command, flags, words }: CommandLine): Promise<string | undefined> {
+export async function told({
+  command,
+  flags,
+  words: positionals,
+}: CommandLine): Promise<string | undefined> {
   if (command === 'version' || flags.isOn('version')) return `fleetctl version ${fleetVersion}\n`;
   const isHelp = command === '' || command === 'help';
   if (!isHelp && !flags.isOn('help')) return undefined;
   const { commandHelp, globalHelp } = await import('./help.js');
-  const [topic = ''] = command === 'help' ? words : [command];
+  const [topic = ''] = command === 'help' ? positionals : [command];
   if (topic === '') return globalHelp(fleetVersion);
-  const known = commands[topic];
-  if (known !== undefined) return commandHelp(topic, known);
+  const definition = commands[topic];
+  if (definition !== undefined) return commandHelp(topic, definition);
   throw new FleetError('E_FLEETCTL_USAGE', `unknown command ${JSON.stringify(topic)}`);
 }
 
-async function runCommand({ command, flags, words }: CommandLine, io: Io): Promise<number> {
+async function runCommand({ command, flags, words: args }: CommandLine, io: Io): Promise<number> {
   if (command === 'verify') {
     io.stderr('DEPRECATED - The signed/verified units feature cannot be used.\n');
     return 2;
@@ -46,21 +50,21 @@ async function runCommand({ command, flags, words }: CommandLine, io: Io): Promi
       return 1;
     }
     const { forward } = await import('./fd-forward.js');
-    return forward(words, io);
+    return forward(args, io);
   }
-  const run = await load(command);
+  const run = await loadCommand(command);
   const { connect } = await import('./connect.js');
   const fleet = await connect(flags, io, command).catch((error: unknown) => {
     throw new Error(`Unable to initialize client: ${errorMessage(error)}`, { cause: error });
   });
   try {
-    return await run({ ...io, command, flags, words, fleet });
+    return await run({ ...io, command, flags, words: args, fleet });
   } finally {
     fleet.close();
   }
 }
 
-async function load(command: string): Promise<Run> {
+async function loadCommand(command: string): Promise<Run> {
   switch (command) {
     case 'submit':
     case 'load':

@@ -11,23 +11,23 @@ import type { Context } from './context.js';
 export function runSsh(
   { flags, environment, stderr, runProgram }: Context,
   host: string,
-  ...more: readonly [words: readonly string[], options?: readonly string[]]
+  ...sshArgs: readonly [words: readonly string[], options?: readonly string[]]
 ): Promise<number> {
   const dial = environment[dialVariable];
   const sharesMachine = host === homeFrom(dial) || dialMapFrom(dial)(host) !== host;
-  if (!sharesMachine) return runProgram(sshWords(flags, host, ...more));
-  const why = 'process nodes have no sshd';
+  if (!sharesMachine) return runProgram(sshCommand(flags, host, ...sshArgs));
+  const reason = 'process nodes have no sshd';
   stderr(
-    `${why}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`,
+    `${reason}, so ssh to ${host} would reach the host instead. Use corral shell or corral exec\n`,
   );
   return Promise.resolve(1);
 }
 
 /** Builds an ssh command line. `options` precede the host, and `remoteArgs` go to the remote shell. */
-function sshWords(
+function sshCommand(
   flags: Flags,
   host: string,
-  words: readonly string[] = [],
+  remoteArgs: readonly string[] = [],
   options: readonly string[] = [],
 ): readonly string[] {
   const user = flags.text('ssh-username');
@@ -35,13 +35,13 @@ function sshWords(
   const port = flags.text('ssh-port');
   return [
     'ssh',
-    ...common(flags),
+    ...commonOptions(flags),
     ...(port === '' || port === '22' ? [] : ['-p', port]),
     ...(tunnel === '' ? [] : ['-J', `${user}@${tunnel}`]),
     ...options,
     '--',
     host,
-    ...words,
+    ...remoteArgs,
   ];
 }
 
@@ -54,7 +54,7 @@ export function tunnelWords(flags: Flags, socketPath: string, target: string): r
   const forward = ['-N', '-o', 'ExitOnForwardFailure=yes', '-L', `${socketPath}:${target}`];
   return [
     'ssh',
-    ...common(flags),
+    ...commonOptions(flags),
     ...(port === undefined ? [] : ['-p', port]),
     ...forward,
     '--',
@@ -62,7 +62,7 @@ export function tunnelWords(flags: Flags, socketPath: string, target: string): r
   ];
 }
 
-function common(flags: Flags): readonly string[] {
+function commonOptions(flags: Flags): readonly string[] {
   const knownHosts = flags.text('known-hosts-file');
   return [
     '-o',
@@ -75,6 +75,6 @@ function common(flags: Flags): readonly string[] {
 }
 
 /** Quotes an argument so that a shell passes it through unchanged. */
-export function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+export function quoted(arg: string): string {
+  return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
 }

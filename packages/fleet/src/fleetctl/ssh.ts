@@ -5,19 +5,19 @@ import type { Context } from './context.js';
 import { runSsh } from './ssh-program.js';
 import { unitNameOf } from './unit-words.js';
 
-type Found = { readonly machine: MachineView } | { readonly why: string };
+type MachineLookup = { readonly machine: MachineView } | { readonly why: string };
 
 export async function run(context: Context): Promise<number> {
   const { flags, words, stderr, reach } = context;
-  const found = await find(context);
-  if ('reason' in found) {
-    stderr(`Unable to proceed: ${found.why}\n`);
+  const lookup = await findTarget(context);
+  if ('reason' in lookup) {
+    stderr(`Unable to proceed: ${lookup.why}\n`);
     return 1;
   }
-  const { id, publicIp } = found.machine;
-  const isNamed = flags.given('machine') !== undefined || flags.given('unit') !== undefined;
-  const remote = isNamed ? words : words.slice(1);
-  const command = remote[0] === '--' ? remote.slice(1) : remote;
+  const { id, publicIp } = lookup.machine;
+  const hasTargetFlag = flags.given('machine') !== undefined || flags.given('unit') !== undefined;
+  const remoteArgs = hasTargetFlag ? words : words.slice(1);
+  const command = remoteArgs[0] === '--' ? remoteArgs.slice(1) : remoteArgs;
   if (reach !== undefined) return reach.shell(id, command.join(' '));
   if (publicIp === '') {
     stderr(`Could not determine address of machine ${id}.\n`);
@@ -27,7 +27,7 @@ export async function run(context: Context): Promise<number> {
   return runSsh(context, publicIp, command, options);
 }
 
-async function find(context: Context): Promise<Found> {
+async function findTarget(context: Context): Promise<MachineLookup> {
   const { flags, words } = context;
   const [machine, unit] = [flags.given('machine'), flags.given('unit')];
   if (machine !== undefined && unit !== undefined) {
@@ -36,29 +36,31 @@ async function find(context: Context): Promise<Found> {
   const machines = await context.fleet.machines();
   if (machine !== undefined) return findMachine(machines, machine);
   if (unit !== undefined) return findUnit(context, machines, unit);
-  const [word] = words;
-  if (word === undefined) return { why: 'one machine or unit must be provided' };
-  const [byId, byUnit] = [findMachine(machines, word), await findUnit(context, machines, word)];
+  const [arg] = words;
+  if (arg === undefined) return { why: 'one machine or unit must be provided' };
+  const [byId, byUnit] = [findMachine(machines, arg), await findUnit(context, machines, arg)];
   if ('machine' in byId && 'machine' in byUnit) {
-    return { why: `${word} is both a machine and a unit. Use --machine or --unit` };
+    return { why: `${arg} is both a machine and a unit. Use --machine or --unit` };
   }
   if ('machine' in byId) return byId;
   if ('machine' in byUnit) return byUnit;
   return { why: `could not find matching unit or machine (${byId.why}; ${byUnit.why})` };
 }
 
-function findMachine(machines: readonly MachineView[], start: string): Found {
-  const [machine, ...more] = machines.filter(({ id }) => start !== '' && id.startsWith(start));
+function findMachine(machines: readonly MachineView[], idPrefix: string): MachineLookup {
+  const [machine, ...otherMatches] = machines.filter(
+    ({ id }) => idPrefix !== '' && id.startsWith(idPrefix),
+  );
   if (machine === undefined) return { why: 'machine does not exist' };
-  return more.length > 0 ? { why: 'found more than one machine' } : { machine };
+  return otherMatches.length > 0 ? { why: 'found more than one machine' } : { machine };
 }
 
 async function findUnit(
   { fleet }: Context,
   machines: readonly MachineView[],
-  word: string,
-): Promise<Found> {
-  const unit = await fleet.unit(unitNameOf(word));
+  arg: string,
+): Promise<MachineLookup> {
+  const unit = await fleet.unit(unitNameOf(arg));
   if (unit === undefined) return { why: 'unit does not exist' };
   if (isGlobal(unit)) return { why: 'a global unit is on many machines' };
   const machine = machines.find(({ id }) => id === unit.machineId);

@@ -17,7 +17,7 @@ import { unitNameOf } from './unit-words.js';
  * For each command, the target states in which --replace may change a unit. `submit` replaces only
  * inactive units, because it would otherwise stop a unit unexpectedly.
  */
-const replaceable: Readonly<Record<string, readonly TargetState[]>> = {
+const replaceableStates: Readonly<Record<string, readonly TargetState[]>> = {
   submit: ['inactive'],
   load: ['inactive', 'loaded', 'launched'],
   start: ['inactive', 'loaded', 'launched'],
@@ -36,8 +36,8 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
   const { command, fleet, signal, stdout, stderr } = context;
   const plans = new Map<string, Plan>();
   const problems: string[] = [];
-  for (const word of context.words) {
-    const plan = await planUnit(context, word);
+  for (const arg of context.words) {
+    const plan = await planUnit(context, arg);
     if (typeof plan === 'string') problems.push(plan);
     else plans.set(plan.name, plan);
   }
@@ -45,14 +45,14 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
     for (const problem of problems) stderr(`${problem}\n`);
     return undefined;
   }
-  for (const { name, known, file } of plans.values()) {
+  for (const { name, known: existing, file } of plans.values()) {
     if (file === undefined) continue;
     signal.throwIfAborted();
     for (const option of unknownRequirements(file.options)) {
-      const what = `unrecognized requirement in [X-Fleet] section: ${JSON.stringify(option)}`;
-      stderr(`WARNING: Unit ${name}: ${what}\n`);
+      const warning = `unrecognized requirement in [X-Fleet] section: ${JSON.stringify(option)}`;
+      stderr(`WARNING: Unit ${name}: ${warning}\n`);
     }
-    const isStarted = command === 'start' && known?.targetState === 'launched';
+    const isStarted = command === 'start' && existing?.targetState === 'launched';
     const targetState = isStarted ? 'launched' : 'inactive';
     await fleet.createUnit({ name, options: file.options, targetState });
     stdout(`Unit ${name} ${isStarted ? 'replaced' : 'inactive'}\n`);
@@ -61,92 +61,92 @@ export async function submitUnits(context: Context): Promise<readonly string[] |
 }
 
 /** Returns the plan for one argument, or an error message. */
-async function planUnit(context: Context, word: string): Promise<Plan | string> {
-  const name = unitNameOf(word);
+async function planUnit(context: Context, arg: string): Promise<Plan | string> {
+  const name = unitNameOf(arg);
   const nameProblem = unitNameProblem(name);
   if (nameProblem !== undefined)
-    return `${JSON.stringify(word)} is not a valid unit name: ${nameProblem}`;
-  const known = await context.fleet.unit(name);
-  if (known !== undefined) return planKnown(context, word, known);
-  const file = await textOfNew(context, word);
+    return `${JSON.stringify(arg)} is not a valid unit name: ${nameProblem}`;
+  const existing = await context.fleet.unit(name);
+  if (existing !== undefined) return planExisting(context, arg, existing);
+  const file = await findNewUnitFile(context, arg);
   if (typeof file === 'string') return file;
   const problem = unitProblem(name, file.options);
-  return problem === undefined ? { name, known, file } : `Unit ${name}: ${problem}`;
+  return problem === undefined ? { name, known: existing, file } : `Unit ${name}: ${problem}`;
 }
 
 /**
  * Plans for a unit that the cluster already has. Without --replace the unit stays unchanged, even
  * if its local file differs or is unreadable.
  */
-async function planKnown(
+async function planExisting(
   { command, flags, signal, stdout, stderr }: Context,
-  word: string,
-  known: UnitView,
+  arg: string,
+  existing: UnitView,
 ): Promise<Plan | string> {
-  const { name } = known;
-  const kept: Plan = { name, known, file: undefined };
-  const local = await findFile(word, signal);
+  const { name } = existing;
+  const keepPlan: Plan = { name, known: existing, file: undefined };
+  const local = await findFile(arg, signal);
   if (!flags.isOn('replace')) {
     if (typeof local === 'string') stderr(`WARNING: ${local}. Unit ${name} is left unchanged\n`);
-    else if (isChanged(known, local)) stderr(differs(known, local));
-    return kept;
+    else if (isChanged(existing, local)) stderr(differenceWarning(existing, local));
+    return keepPlan;
   }
   if (typeof local === 'string') return local;
   if (local === undefined) return `there is no file to replace Unit(${name}) with`;
-  if (!isChanged(known, local)) {
+  if (!isChanged(existing, local)) {
     stdout(`Found same Unit(${name}) in Registry, nothing to do\n`);
-    return kept;
+    return keepPlan;
   }
   const problem = unitProblem(name, local.file.options);
   if (problem !== undefined) return `Unit ${name}: ${problem}`;
-  if (replaceable[command]?.includes(known.targetState) === true) {
-    return { name, known, file: local.file };
+  if (replaceableStates[command]?.includes(existing.targetState) === true) {
+    return { name, known: existing, file: local.file };
   }
-  const state = `in state '${known.targetState}'`;
+  const state = `in state '${existing.targetState}'`;
   stderr(`Warning: can not replace Unit(${name}) ${state}. Use fleetctl start --replace\n`);
-  return kept;
+  return keepPlan;
 }
 
 /**
  * Finds the contents of a new unit. Its own file comes first, then its template in the cluster,
  * then the template file next to it.
  */
-async function textOfNew(
+async function findNewUnitFile(
   { fleet, flags, signal, stderr }: Context,
-  word: string,
+  arg: string,
 ): Promise<UnitFile | string> {
-  const name = unitNameOf(word);
+  const name = unitNameOf(arg);
   const { instance = '', template = '' } = splitUnitName(name);
-  const local = await findFile(word, signal);
+  const local = await findFile(arg, signal);
   const stored = instance === '' ? undefined : await fleet.unit(template);
   if (stored === undefined || (typeof local === 'object' && !local.isTemplate)) {
     if (typeof local === 'string') return local;
-    return local?.file ?? missing(name, instance === '' ? '' : template);
+    return local?.file ?? notFoundMessage(name, instance === '' ? '' : template);
   }
   if (typeof local === 'string') {
     if (flags.isOn('replace')) return local;
     stderr(`WARNING: ${local}. Unit ${name} is created from Unit(${template}) in the registry\n`);
   } else if (isChanged(stored, local)) {
     if (flags.isOn('replace')) return local.file;
-    stderr(differs(stored, local));
+    stderr(differenceWarning(stored, local));
   }
   return stored.file;
 }
 
-function differs({ name }: UnitView, { path, isTemplate }: LocalFile): string {
-  const what = isTemplate ? 'template unit file' : 'unit file';
-  const how = `in registry differs from local ${what} ${path}`;
-  return `WARNING: Unit ${name} ${how}. Add --replace to override.\n`;
+function differenceWarning({ name }: UnitView, { path, isTemplate }: LocalFile): string {
+  const fileKind = isTemplate ? 'template unit file' : 'unit file';
+  const detail = `in registry differs from local ${fileKind} ${path}`;
+  return `WARNING: Unit ${name} ${detail}. Add --replace to override.\n`;
 }
 
 function isChanged(stored: UnitView, local: LocalFile | undefined): local is LocalFile {
   return local !== undefined && local.file.hash !== stored.file.hash;
 }
 
-function missing(name: string, template: string): string {
+function notFoundMessage(name: string, template: string): string {
   if (template === '') return `unable to find Unit(${name}) in Registry or on filesystem`;
-  const why = `unable to find template Unit(${template}) in Registry or on filesystem`;
-  return `failed getting Unit(${name}) from template: ${why}`;
+  const reason = `unable to find template Unit(${template}) in Registry or on filesystem`;
+  return `failed getting Unit(${name}) from template: ${reason}`;
 }
 
 type LocalFile = {
@@ -159,14 +159,11 @@ type LocalFile = {
  * Reads the file that `arg` names, or else the template file next to it. Returns an error message
  * if the file cannot be read.
  */
-async function findFile(
-  word: string,
-  signal: AbortSignal,
-): Promise<LocalFile | string | undefined> {
-  const path = withUnitType(word);
-  const { instance = '', template = '' } = splitUnitName(unitNameOf(word));
-  const own = await readUnitFile(path, false, signal);
-  if (own !== undefined || instance === '') return own;
+async function findFile(arg: string, signal: AbortSignal): Promise<LocalFile | string | undefined> {
+  const path = withUnitType(arg);
+  const { instance = '', template = '' } = splitUnitName(unitNameOf(arg));
+  const instanceFile = await readUnitFile(path, false, signal);
+  if (instanceFile !== undefined || instance === '') return instanceFile;
   return readUnitFile(join(dirname(path), template), true, signal);
 }
 

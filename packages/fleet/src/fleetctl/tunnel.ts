@@ -12,27 +12,32 @@ export type Tunnel = { readonly socketPath: string; close(): void };
 
 /** Rejects if ssh exits before the tunnel is established. */
 export async function openTunnel(flags: Flags, io: Io, target: string): Promise<Tunnel> {
-  const folder = mkdtempSync(join(tmpdir(), 'fleetctl-'));
-  const socketPath = join(folder, 'fleet.sock');
+  const dir = mkdtempSync(join(tmpdir(), 'fleetctl-'));
+  const socketPath = join(dir, 'fleet.sock');
   const program = io.startProgram(tunnelWords(flags, socketPath, target));
   const close = (): void => {
     program.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   };
-  const ended = program.exitCode.then((code) => {
+  const sshExited = program.exitCode.then((code) => {
     throw new Error(`ssh could not open a tunnel to ${flags.text('tunnel')} (exit code ${code})`);
   });
   try {
-    const isThere = (): true | undefined => existsSync(socketPath) || undefined;
-    const what = `a tunnel to ${flags.text('tunnel')}`;
+    const socketExists = (): true | undefined => existsSync(socketPath) || undefined;
+    const description = `a tunnel to ${flags.text('tunnel')}`;
     // The timeout is long because the user may have to type a passphrase. ssh has its own timeout
     // for unresponsive hosts.
-    const wait = { clock: io.clock, what, timeoutMs: 600_000, signal: io.signal };
-    await Promise.race([poll(isThere, wait), ended]);
+    const pollOptions = {
+      clock: io.clock,
+      what: description,
+      timeoutMs: 600_000,
+      signal: io.signal,
+    };
+    await Promise.race([poll(socketExists, pollOptions), sshExited]);
   } catch (error) {
     close();
     throw error;
   }
-  ended.catch(() => undefined);
+  sshExited.catch(() => undefined);
   return { socketPath, close };
 }

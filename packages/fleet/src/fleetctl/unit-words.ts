@@ -5,8 +5,8 @@ import { withUnitType } from '../model/unit-name.js';
 import type { UnitView } from '../model/views.js';
 import type { Context } from './context.js';
 
-export function unitNameOf(word: string): string {
-  return withUnitType(basename(word));
+export function unitNameOf(arg: string): string {
+  return withUnitType(basename(arg));
 }
 
 /**
@@ -18,11 +18,11 @@ export async function knownUnits({ words, fleet, stderr }: Context): Promise<rea
     stderr('No units given\n');
     return [];
   }
-  const all = new Map((await fleet.units()).map((unit) => [unit.name, unit]));
+  const unitsByName = new Map((await fleet.units()).map((unit) => [unit.name, unit]));
   const names = [...new Set(words.map(unitNameOf))];
-  const known = names.flatMap((name) => all.get(name) ?? []);
-  const missing = names.filter((name) => !all.has(name));
-  if (known.length === 0) stderr('Units not found in registry\n');
+  const existing = names.flatMap((name) => unitsByName.get(name) ?? []);
+  const missing = names.filter((name) => !unitsByName.has(name));
+  if (existing.length === 0) stderr('Units not found in registry\n');
   else if (missing.length > 0) stderr(`Not found in registry: ${missing.join(', ')}\n`);
-  return known;
+  return existing;
 }

@@ -13,66 +13,66 @@ export type Verdict =
   /** `reason` completes a sentence that starts with "Unit x ". */
   | { readonly kind: 'waiting'; readonly why: string };
 
-export type Judge = (name: string, seen: Seen) => Promise<Verdict> | Verdict;
+export type Judge = (name: string, observation: Seen) => Promise<Verdict> | Verdict;
 
 export const done: Verdict = { kind: 'done' };
 
-const pauseMs = 250;
+const pollIntervalMs = 250;
 /** The duration of one attempt, as counted by --block-attempts. */
 const attemptMs = 2_000;
-const patienceMs = 5_000;
+const progressDelayMs = 5_000;
 
 /** Resolves to false, after printing the reason, if a unit failed or the wait timed out. */
 export async function waitForUnits(
   context: Context,
   names: readonly string[],
-  judge: Judge,
+  checker: Judge,
 ): Promise<boolean> {
   const { clock, flags, fleet, signal, stderr } = context;
   const attempts = flags.number('block-attempts');
-  const begun = clock.now();
-  const deadline = attempts === 0 ? Infinity : begun + attempts * attemptMs;
-  const told = new Map<string, string>();
-  let left = names;
-  let isFine = true;
-  while (left.length > 0) {
+  const startedAt = clock.now();
+  const deadline = attempts === 0 ? Infinity : startedAt + attempts * attemptMs;
+  const printedReasons = new Map<string, string>();
+  let pending = names;
+  let isSuccess = true;
+  while (pending.length > 0) {
     const waiting = new Map<string, string>();
-    const seen = await look(fleet, left);
-    for (const name of left) {
-      const verdict = await judge(name, seen(name));
+    const getObservation = await observeUnits(fleet, pending);
+    for (const name of pending) {
+      const verdict = await checker(name, getObservation(name));
       if (verdict.kind === 'waiting') waiting.set(name, verdict.why);
       if (verdict.kind !== 'failed') continue;
       stderr(`Unit ${name} ${verdict.why}\n`);
-      isFine = false;
+      isSuccess = false;
     }
-    left = [...waiting.keys()];
-    if (left.length === 0) break;
+    pending = [...waiting.keys()];
+    if (pending.length === 0) break;
     const now = clock.now();
-    for (const [name, why] of waiting) {
-      if (now >= deadline) stderr(`timed out waiting for unit ${name}, which ${why}\n`);
-      else if (now - begun >= patienceMs && told.get(name) !== why) {
-        stderr(`Waiting for unit ${name}, which ${why}\n`);
-        if (told.size === 0)
+    for (const [name, reason] of waiting) {
+      if (now >= deadline) stderr(`timed out waiting for unit ${name}, which ${reason}\n`);
+      else if (now - startedAt >= progressDelayMs && printedReasons.get(name) !== reason) {
+        stderr(`Waiting for unit ${name}, which ${reason}\n`);
+        if (printedReasons.size === 0)
           stderr('Press Ctrl-C to stop waiting (the units are not affected), or use --no-block\n');
-        told.set(name, why);
+        printedReasons.set(name, reason);
       }
     }
     if (now >= deadline) return false;
-    await clock.sleep(pauseMs, { signal });
+    await clock.sleep(pollIntervalMs, { signal });
   }
-  return isFine;
+  return isSuccess;
 }
 
 /** Fetches the current state of the units. For several units, it lists them all in one request. */
-async function look(
+async function observeUnits(
   fleet: Context['fleet'],
   names: readonly string[],
 ): Promise<(name: string) => Seen> {
-  const [only = ''] = names;
-  const isOne = names.length === 1;
+  const [firstName = ''] = names;
+  const isSingle = names.length === 1;
   const [units, states] = await Promise.all([
-    isOne ? fleet.unit(only).then((unit) => [unit]) : fleet.units(),
-    fleet.states(isOne ? only : undefined),
+    isSingle ? fleet.unit(firstName).then((unit) => [unit]) : fleet.units(),
+    fleet.states(isSingle ? firstName : undefined),
   ]);
   return (name) => ({
     unit: units.find((unit) => unit?.name === name),

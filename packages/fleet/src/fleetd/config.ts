@@ -45,7 +45,7 @@ export type FleetdConfig = {
   readonly notices: readonly string[];
 };
 
-export type Reading =
+export type ConfigResult =
   | { readonly kind: 'run'; readonly config: FleetdConfig }
   | {
       readonly kind: 'exit';
@@ -67,8 +67,8 @@ const flags = new Map([
 ]);
 
 /** Throws FleetError E_FLEETD_CONFIG, whose message names the setting and its source. */
-export function readConfig(words: readonly string[], environment: Environment): Reading {
-  const parsed = parseGoFlags(words, flags);
+export function readConfig(args: readonly string[], environment: Environment): ConfigResult {
+  const parsed = parseGoFlags(args, flags);
   if (!parsed.ok) {
     const isHelp = parsed.problem.kind === 'help';
     const problem = isHelp ? '' : `${goFlagsMessage(parsed.problem)}\n`;
@@ -83,21 +83,21 @@ export function readConfig(words: readonly string[], environment: Environment): 
     const hint = 'fleetd takes no arguments. Did you mean to invoke fleetctl instead?\n';
     return { kind: 'exit', code: 1, stdout: '', stderr: `${hint}${usage}` };
   }
-  return { kind: 'run', config: configFrom(values.get('config'), environment) };
+  return { kind: 'run', config: loadConfig(values.get('config'), environment) };
 }
 
-function configFrom(file: string | undefined, environment: Environment): FleetdConfig {
+function loadConfig(file: string | undefined, environment: Environment): FleetdConfig {
   const { values, notices } = readSettings(file, environment);
   const text = (key: Key): string | undefined => values[key].text || undefined;
-  const seconds = (key: Key): number => secondsOf(values[key]) * 1_000;
-  const flag = (key: Key): boolean => booleanOf(values[key]);
+  const seconds = (key: Key): number => parseSeconds(values[key]) * 1_000;
+  const flag = (key: Key): boolean => parseBoolean(values[key]);
   if (flag('systemd_user')) {
-    throw refused(
+    throw invalidSetting(
       values.systemd_user,
       'only the system instance of systemd is supported. Remove this setting',
     );
   }
-  const more = [
+  const extraNotices = [
     ...(flag('enable_grpc')
       ? ['enable_grpc is ignored: states are reported only to the registry']
       : []),
@@ -106,64 +106,64 @@ function configFrom(file: string | undefined, environment: Environment): FleetdC
       : ['units_directory is ignored: units are kept in /run/fleet/units/']),
   ];
   return {
-    isVerbose: numberOf(values.verbosity, 'a number') > 0,
+    isVerbose: parseNumber(values.verbosity, 'a number') > 0,
     etcd: {
-      endpoints: listOf(values.etcd_servers),
+      endpoints: parseUrls(values.etcd_servers),
       username: text('etcd_username'),
       password: text('etcd_password'),
-      key: pemOf(values.etcd_keyfile),
-      cert: pemOf(values.etcd_certfile),
-      ca: pemOf(values.etcd_cafile),
+      key: readPem(values.etcd_keyfile),
+      cert: readPem(values.etcd_certfile),
+      ca: readPem(values.etcd_cafile),
       headerTimeoutMs: seconds('etcd_request_timeout'),
     },
     keyPrefix: values.etcd_key_prefix.text,
     engineIntervalMs: seconds('engine_reconcile_interval'),
-    agentTtlMs: durationOf(values.agent_ttl),
+    agentTtlMs: parseDuration(values.agent_ttl),
     publicIp: values.public_ip.text,
     metadata: new Map([
-      ...metadataOf(values.default_metadata.text),
-      ...metadataOf(values.metadata.text),
+      ...parseMetadata(values.default_metadata.text),
+      ...parseMetadata(values.metadata.text),
     ]),
-    pageLimit: numberOf(values.token_limit, 'a number'),
-    listen: placesOf(values.listen),
-    reportsPort: portOf(values.reports_port),
+    pageLimit: parseNumber(values.token_limit, 'a number'),
+    listen: parseListenAddresses(values.listen),
+    reportsPort: parsePort(values.reports_port),
     isEngineDisabled: flag('disable_engine'),
     isWatching: !flag('disable_watches'),
     machineIdFile: values.machine_id_file.text,
     fenceFile: values.fence_file.text,
     isFencing: !flag('disable_fencing'),
     movesInMinority: flag('move_without_majority'),
-    notices: [...notices, ...more],
+    notices: [...notices, ...extraNotices],
   };
 }
 
 /** Accepts `a,b`, or `["a","b"]` as written in config files. */
-function listOf(setting: Setting): readonly string[] {
-  const bare = setting.text.replace(/^\[(.*)\]$/, '$1');
-  const urls = bare.split(',').map((part) => part.trim().replace(/^"(.*)"$/, '$1'));
-  const bad = urls.find((url) => !/^https?:\/\/[^/\s]/.test(url));
-  if (bad === undefined) return urls;
-  throw refused(setting, `${JSON.stringify(bad)} is not a URL. Use http://HOST:PORT`);
+function parseUrls(setting: Setting): readonly string[] {
+  const unbracketedText = setting.text.replace(/^\[(.*)\]$/, '$1');
+  const urls = unbracketedText.split(',').map((part) => part.trim().replace(/^"(.*)"$/, '$1'));
+  const invalidUrl = urls.find((url) => !/^https?:\/\/[^/\s]/.test(url));
+  if (invalidUrl === undefined) return urls;
+  throw invalidSetting(setting, `${JSON.stringify(invalidUrl)} is not a URL. Use http://HOST:PORT`);
 }
 
-function placesOf(setting: Setting): readonly Place[] {
+function parseListenAddresses(setting: Setting): readonly Place[] {
   if (setting.text.trim() === '') return [];
   return setting.text.split(',').map((part) => {
-    const place = readPlace(part.trim());
-    if (place !== undefined) return place;
-    const why = `${JSON.stringify(part.trim())} is not a valid listen address`;
-    throw refused(setting, `${why}. Use unix:///PATH or http://HOST:PORT`);
+    const address = readPlace(part.trim());
+    if (address !== undefined) return address;
+    const reason = `${JSON.stringify(part.trim())} is not a valid listen address`;
+    throw invalidSetting(setting, `${reason}. Use unix:///PATH or http://HOST:PORT`);
   });
 }
 
-function portOf(setting: Setting): number {
-  const port = numberOf(setting, 'a port');
+function parsePort(setting: Setting): number {
+  const port = parseNumber(setting, 'a port');
   if (Number.isInteger(port) && port <= 65_535) return port;
-  throw refused(setting, `${setting.text} is not a port`);
+  throw invalidSetting(setting, `${setting.text} is not a port`);
 }
 
 /** Ignores items without `=`, as fleet does. For a duplicate key, the last value wins. */
-function metadataOf(text: string): ReadonlyMap<string, string> {
+function parseMetadata(text: string): ReadonlyMap<string, string> {
   return new Map(
     text.split(',').flatMap((item) => {
       const equals = item.indexOf('=');
@@ -173,51 +173,53 @@ function metadataOf(text: string): ReadonlyMap<string, string> {
   );
 }
 
-function numberOf(setting: Setting, what: string): number {
+function parseNumber(setting: Setting, expected: string): number {
   const value = Number(setting.text);
   if (setting.text.trim() !== '' && Number.isFinite(value) && value >= 0) return value;
-  throw refused(setting, `${JSON.stringify(setting.text)} is not ${what}`);
+  throw invalidSetting(setting, `${JSON.stringify(setting.text)} is not ${expected}`);
 }
 
-function secondsOf(setting: Setting): number {
-  const value = numberOf(setting, 'a number of seconds');
+function parseSeconds(setting: Setting): number {
+  const value = parseNumber(setting, 'a number of seconds');
   if (value > 0) return value;
-  throw refused(setting, 'it must be greater than 0');
+  throw invalidSetting(setting, 'it must be greater than 0');
 }
 
-function booleanOf(setting: Setting): boolean {
+function parseBoolean(setting: Setting): boolean {
   const value = parseGoBoolean(setting.text);
   if (value !== undefined) return value;
-  throw refused(setting, `${JSON.stringify(setting.text)} must be true or false`);
+  throw invalidSetting(setting, `${JSON.stringify(setting.text)} must be true or false`);
 }
 
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
+const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
 /**
  * Parses a Go duration such as 30s or 1m30s. The minimum is 2s, because a key's TTL is at least a
  * second and it must be renewed before then.
  */
-function durationOf(setting: Setting): number {
+function parseDuration(setting: Setting): number {
   const parts = [...setting.text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
-  const isWhole = parts.map(([part]) => part).join('') === setting.text && parts.length > 0;
+  const isWellFormed = parts.map(([part]) => part).join('') === setting.text && parts.length > 0;
   const ms = parts.reduce(
-    (sum, [, count, unit = '']) => sum + Number(count) * (units[unit] ?? 0),
+    (sum, [, count, unit = '']) => sum + Number(count) * (msPerUnit[unit] ?? 0),
     0,
   );
-  if (isWhole && ms >= 2_000) return ms;
-  const why = isWhole ? 'is shorter than 2s' : 'is not a duration. Include the unit, as in 30s';
-  throw refused(setting, `${JSON.stringify(setting.text)} ${why}`);
+  if (isWellFormed && ms >= 2_000) return ms;
+  const reason = isWellFormed
+    ? 'is shorter than 2s'
+    : 'is not a duration. Include the unit, as in 30s';
+  throw invalidSetting(setting, `${JSON.stringify(setting.text)} ${reason}`);
 }
 
-function pemOf(setting: Setting): string | undefined {
+function readPem(setting: Setting): string | undefined {
   if (setting.text === '') return undefined;
   try {
     return readPemFile(setting.text);
   } catch (error) {
-    throw refused(setting, `cannot read ${setting.text}: ${errorMessage(error)}`);
+    throw invalidSetting(setting, `cannot read ${setting.text}: ${errorMessage(error)}`);
   }
 }
 
-function refused({ from }: Setting, why: string): FleetError {
-  return new FleetError('E_FLEETD_CONFIG', `${from}: ${why}`);
+function invalidSetting({ from }: Setting, reason: string): FleetError {
+  return new FleetError('E_FLEETD_CONFIG', `${from}: ${reason}`);
 }

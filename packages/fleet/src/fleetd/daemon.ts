@@ -51,7 +51,7 @@ const rereadMs = 30_000;
 const pollMs = 5_000;
 
 /** The timeout for probing a store member. It is short enough to allow retries within one TTL. */
-const askMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
+const probeTimeoutMs = (agentTtlMs: number): number => Math.min(1_000, agentTtlMs / 30);
 
 export class Fleetd {
   readonly #logger: Logger;
@@ -63,10 +63,11 @@ export class Fleetd {
   readonly #reportsApi: FastifyInstance;
 
   /** Handles API requests from this machine's clients. */
-  readonly answer: RequestListener = (request, response) => void pass(this.#api, request, response);
+  readonly answer: RequestListener = (request, response) =>
+    void routeRequest(this.#api, request, response);
   /** Handles report requests from the daemons of other machines. */
   readonly report: RequestListener = (request, response) =>
-    void pass(this.#reportsApi, request, response);
+    void routeRequest(this.#reportsApi, request, response);
 
   /** Starts immediately, even if the store is unavailable. */
   constructor(options: FleetdOptions) {
@@ -91,7 +92,7 @@ export class Fleetd {
       ttlMs: agentTtlMs,
       fenceMemory: options.fenceMemory,
       storeMembers: config.isFencing
-        ? new StoreMembers({ etcd, connect: options.etcd, timeoutMs: askMs(agentTtlMs) })
+        ? new StoreMembers({ etcd, connect: options.etcd, timeoutMs: probeTimeoutMs(agentTtlMs) })
         : undefined,
       machine: () => {
         const { metadata } = config;
@@ -108,10 +109,10 @@ export class Fleetd {
       clock,
       addressOf: (id) => view.latest?.machines.get(id)?.publicIp,
     });
-    const served = { registry, clock, logger, reports, version: fleetVersion };
-    this.#reportsApi = createReportsApi(served);
+    const apiOptions = { registry, clock, logger, reports, version: fleetVersion };
+    this.#reportsApi = createReportsApi(apiOptions);
     this.#api = createFleetApi({
-      ...served,
+      ...apiOptions,
       pageLimit: config.pageLimit,
       metrics: () => this.#metrics(),
     });
@@ -119,12 +120,12 @@ export class Fleetd {
 
   /** Stops all fleet units on this machine, and removes the machine from the registry if the store responds. */
   async close(): Promise<void> {
-    await this.#end([this.#agent.close(), this.#engine?.close() ?? Promise.resolve()]);
+    await this.#shutDown([this.#agent.close(), this.#engine?.close() ?? Promise.resolve()]);
   }
 
   /** Stops the daemon, leaving the units and the registry untouched for this machine's next fleetd. */
   async abandon(): Promise<void> {
-    await this.#end([this.#agent.abandon(), this.#engine?.abandon() ?? Promise.resolve()]);
+    await this.#shutDown([this.#agent.abandon(), this.#engine?.abandon() ?? Promise.resolve()]);
   }
 
   /** Dumps the daemon's state for debugging. */
@@ -132,11 +133,11 @@ export class Fleetd {
     return this.#agent.describe();
   }
 
-  async #end(parts: readonly Promise<void>[]): Promise<void> {
-    for (const ended of await Promise.allSettled(parts)) {
-      if (ended.status === 'fulfilled') continue;
+  async #shutDown(closings: readonly Promise<void>[]): Promise<void> {
+    for (const result of await Promise.allSettled(closings)) {
+      if (result.status === 'fulfilled') continue;
       this.#logger.warn('could not remove all entries from the registry; they will expire', {
-        error: errorMessage(ended.reason),
+        error: errorMessage(result.reason),
       });
     }
     await this.#view.close();
@@ -144,10 +145,10 @@ export class Fleetd {
   }
 
   async #metrics(): Promise<string> {
-    const figures = [...(await processFigures())].flatMap(([name, value]) =>
+    const processLines = [...(await processFigures())].flatMap(([name, value]) =>
       renderFamily(name, name.endsWith('_total') ? 'counter' : 'gauge', [['', value]]),
     );
-    return `${[...figures, ...(this.#engine?.metrics.render() ?? [])].join('\n')}\n`;
+    return `${[...processLines, ...(this.#engine?.metrics.render() ?? [])].join('\n')}\n`;
   }
 
   #startEngine(
@@ -171,7 +172,7 @@ export class Fleetd {
   }
 }
 
-async function pass(
+async function routeRequest(
   app: FastifyInstance,
   ...[request, response]: Parameters<RequestListener>
 ): Promise<void> {

@@ -10,22 +10,22 @@ export function readMachineId(file: string): string {
   const id = readText(file).trim();
   // The ID becomes part of registry keys.
   if (/^[\w.:-]+$/.test(id)) return id;
-  const why = id === '' ? 'is empty' : `contains ${JSON.stringify(id.slice(0, 40))}`;
-  throw noMachineId(`${file} ${why}. Run systemd-machine-id-setup to create a new ID`);
+  const reason = id === '' ? 'is empty' : `contains ${JSON.stringify(id.slice(0, 40))}`;
+  throw machineIdError(`${file} ${reason}. Run systemd-machine-id-setup to create a new ID`);
 }
 
 function readText(file: string): string {
   try {
     return readLimitedSync(file, idFileBytesMax).toString();
   } catch (error) {
-    throw noMachineId(
+    throw machineIdError(
       error instanceof TooLargeError ? `${file}: ${error.message}` : errorMessage(error),
     );
   }
 }
 
-function noMachineId(why: string): FleetError {
-  return new FleetError('E_FLEETD_CONFIG', `unable to determine local machine ID: ${why}`);
+function machineIdError(reason: string): FleetError {
+  return new FleetError('E_FLEETD_CONFIG', `unable to determine local machine ID: ${reason}`);
 }
 
 /** Returns the first IPv4 address of the interface with the default route, or else of any external interface. */
@@ -33,13 +33,16 @@ export function localAddress(
   routes?: string,
   interfaces: ReturnType<typeof networkInterfaces> = networkInterfaces(),
 ): string {
-  const outside = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
+  const externalAddresses = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
     addresses
       .filter(({ family, internal, address }) => {
         return family === 'IPv4' && !internal && !address.startsWith('169.254.');
       })
       .map(({ address }) => ({ name, address })),
   );
-  const first = defaultInterface(routes);
-  return (outside.find(({ name }) => name === first) ?? outside[0])?.address ?? '';
+  const defaultInterfaceName = defaultInterface(routes);
+  return (
+    (externalAddresses.find(({ name }) => name === defaultInterfaceName) ?? externalAddresses[0])
+      ?.address ?? ''
+  );
 }

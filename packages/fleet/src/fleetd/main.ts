@@ -23,7 +23,7 @@ import { inheritedPlaces, serve } from './sockets.js';
 
 const owner = joinOwner(process.env, () => process.exit(1));
 /** The node's own address, if it shares the network with its host and other nodes. */
-const home = homeFrom(process.env[dialVariable]);
+const nodeAddress = homeFrom(process.env[dialVariable]);
 const dialMap = dialMapFrom(process.env[dialVariable]);
 let isVerbose = false;
 const logger = jsonLogger({
@@ -37,20 +37,20 @@ function fail(error: unknown): never {
   process.exit(1);
 }
 
-function readOrExit(): FleetdConfig {
+function readConfigOrExit(): FleetdConfig {
   try {
-    const read = readConfig(process.argv.slice(2), process.env);
-    if (read.kind === 'run') return read.config;
-    process.stdout.write(read.stdout);
-    process.stderr.write(read.stderr);
-    process.exit(read.code);
+    const result = readConfig(process.argv.slice(2), process.env);
+    if (result.kind === 'run') return result.config;
+    process.stdout.write(result.stdout);
+    process.stderr.write(result.stderr);
+    process.exit(result.code);
   } catch (error) {
     fail(error);
   }
 }
 
 /** Throws FleetError E_FLEETD_CONFIG. */
-function optionsFor(config: FleetdConfig): FleetdOptions {
+function buildOptions(config: FleetdConfig): FleetdOptions {
   isVerbose = config.isVerbose;
   for (const notice of config.notices) logger.error(notice);
   const { ca, ...etcd } = config.etcd;
@@ -59,10 +59,10 @@ function optionsFor(config: FleetdConfig): FleetdOptions {
     etcd: {
       ...etcd,
       ca: ca === undefined ? trustedCertificates(process.env) : [ca],
-      dialMap: (host) => dialMap(hostHere(host, home)),
+      dialMap: (host) => dialMap(hostHere(host, nodeAddress)),
     },
     machineId: readMachineId(config.machineIdFile),
-    publicIp: () => config.publicIp || (home ?? localAddress()),
+    publicIp: () => config.publicIp || (nodeAddress ?? localAddress()),
     units: unitsOfThisNode(process.env),
     fenceMemory: new FenceFile({ path: config.fenceFile, uptimeMs, logger }),
     clock: systemClock,
@@ -72,26 +72,29 @@ function optionsFor(config: FleetdConfig): FleetdOptions {
 
 function startOrExit(config: FleetdConfig): Fleetd {
   try {
-    return new Fleetd(optionsFor(config));
+    return new Fleetd(buildOptions(config));
   } catch (error) {
     fail(error);
   }
 }
 
 /** The sockets are kept across a reload, because systemd passes its sockets only once. */
-async function listen({ listen: places, reportsPort }: FleetdConfig): Promise<readonly Server[]> {
-  const own = places.map((place) =>
-    'host' in place ? { ...place, host: hostHere(place.host, home) } : place,
+async function listen({
+  listen: addresses,
+  reportsPort,
+}: FleetdConfig): Promise<readonly Server[]> {
+  const configured = addresses.map((address) =>
+    'host' in address ? { ...address, host: hostHere(address.host, nodeAddress) } : address,
   );
-  const all = [...inheritedPlaces(process.env, process.pid), ...own];
-  const servers = await serve((...asked) => running.answer(...asked), all);
+  const allAddresses = [...inheritedPlaces(process.env, process.pid), ...configured];
+  const servers = await serve((...args) => daemon.answer(...args), allAddresses);
   if (reportsPort === 0) return servers;
-  const place = { host: hostHere('::', home), port: reportsPort };
-  return [...servers, ...(await serve((...asked) => running.report(...asked), [place]))];
+  const address = { host: hostHere('::', nodeAddress), port: reportsPort };
+  return [...servers, ...(await serve((...args) => daemon.report(...args), [address]))];
 }
 
-const config = readOrExit();
-let running = startOrExit(config);
+const config = readConfigOrExit();
+let daemon = startOrExit(config);
 const listening = listen(config).catch(fail);
 let reloading = Promise.resolve();
 let isStopping = false;
@@ -105,7 +108,7 @@ async function stop(): Promise<void> {
     server.close();
     server.closeAllConnections();
   }
-  await running.close();
+  await daemon.close();
   process.exit(0);
 }
 
@@ -113,11 +116,11 @@ async function stop(): Promise<void> {
 async function reload(): Promise<void> {
   if (isStopping) return;
   try {
-    const read = readConfig(process.argv.slice(2), process.env);
-    if (read.kind === 'exit') return;
-    const options = optionsFor(read.config);
-    await running.abandon();
-    running = new Fleetd(options);
+    const result = readConfig(process.argv.slice(2), process.env);
+    if (result.kind === 'exit') return;
+    const options = buildOptions(result.config);
+    await daemon.abandon();
+    daemon = new Fleetd(options);
     logger.info('reloaded the settings');
   } catch (error) {
     logger.error('cannot reload the settings; keeping the old ones', {
@@ -132,6 +135,6 @@ process.on('SIGHUP', () => {
   reloading = reloading.then(reload);
 });
 process.on('SIGUSR1', () => {
-  process.stdout.write(`${JSON.stringify(running.describe())}\n`);
+  process.stdout.write(`${JSON.stringify(daemon.describe())}\n`);
 });
 void listening.then(() => owner.ready());

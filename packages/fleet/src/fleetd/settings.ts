@@ -52,30 +52,30 @@ export type Settings = {
 
 const defaultFile = '/etc/fleet/fleet.conf';
 const fileBytesMax = 1024 * 1024;
-const unsupported = ['verify_units', 'authorized_keys_file'];
+const unsupportedKeys = ['verify_units', 'authorized_keys_file'];
 
 /** The environment overrides the file. Throws FleetError E_FLEETD_CONFIG if the file cannot be read. */
 export function readSettings(file: string | undefined, environment: Environment): Settings {
   const path = file ?? defaultFile;
   const notices: string[] = [];
-  const found = new Map<string, Setting>();
+  const settings = new Map<string, Setting>();
   for (const [key, text] of parseFile(readFile(path, file === undefined))) {
-    found.set(key, { text, from: `${key} of ${path}` });
+    settings.set(key, { text, from: `${key} of ${path}` });
   }
-  for (const key of [...Object.keys(defaults), ...unsupported]) {
+  for (const key of [...Object.keys(defaults), ...unsupportedKeys]) {
     const name = `FLEET_${key.toUpperCase()}`;
     const text = environment[name] ?? '';
-    if (text !== '') found.set(key, { text: unquoted(text), from: name });
+    if (text !== '') settings.set(key, { text: stripQuotes(text), from: name });
   }
-  for (const [key, { from }] of found) {
-    if (unsupported.includes(key)) {
+  for (const [key, { from: source }] of settings) {
+    if (unsupportedKeys.includes(key)) {
       notices.push(`Config option ${key} is no longer supported - ignoring`);
     } else if (!(key in defaults)) {
-      notices.push(`ignoring unknown setting ${from}`);
+      notices.push(`ignoring unknown setting ${source}`);
     }
   }
   const values = Object.entries(defaults).map(([key, text]) => {
-    return [key, found.get(key) ?? { text, from: `default of ${key}` }] as const;
+    return [key, settings.get(key) ?? { text, from: `default of ${key}` }] as const;
   });
   return { values: Object.fromEntries(values) as Settings['values'], notices };
 }
@@ -99,10 +99,10 @@ function parseFile(text: string): readonly (readonly [string, string])[] {
     .filter((line) => line !== '' && !/^[#;]/.test(line))
     .map((line) => {
       const [, key = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(line) ?? [];
-      return [key.trim(), unquoted(value.trim())] as const;
+      return [key.trim(), stripQuotes(value.trim())] as const;
     });
 }
 
-function unquoted(text: string): string {
+function stripQuotes(text: string): string {
   return /^(["'])(.*)\1$/.exec(text)?.[2] ?? text;
 }

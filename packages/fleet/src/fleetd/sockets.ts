@@ -34,11 +34,11 @@ export function readPlace(text: string): Place | undefined {
 /** Listens on all addresses. Rejects with FleetError E_FLEETD_CONFIG if one is in use. */
 export async function serve(
   handler: RequestListener,
-  places: readonly Place[],
+  addresses: readonly Place[],
 ): Promise<readonly Server[]> {
   const servers: Server[] = [];
   try {
-    for (const place of places) servers.push(await listen(handler, place));
+    for (const listenAddress of addresses) servers.push(await listen(handler, listenAddress));
   } catch (error) {
     for (const server of servers) server.close();
     throw error;
@@ -46,35 +46,38 @@ export async function serve(
   return servers;
 }
 
-async function listen(handler: RequestListener, place: Place): Promise<Server> {
+async function listen(handler: RequestListener, listenAddress: Place): Promise<Server> {
   const server = createServer();
   try {
-    if ('path' in place) await clear(place.path);
+    if ('path' in listenAddress) await removeStaleSocket(listenAddress.path);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
       // As with CoreOS's fleet.socket, anyone who can enter the directory may connect.
-      server.listen({ ...place, readableAll: true, writableAll: true }, resolve);
+      server.listen({ ...listenAddress, readableAll: true, writableAll: true }, resolve);
     });
     const address = server.address();
     // Web pages cannot reach a Unix socket, so only TCP needs the guard. A Unix socket's address is
     // a string, or null if it was inherited.
-    const isPort = address !== null && typeof address === 'object';
-    return server.on('request', isPort ? guarded(handler) : handler);
+    const isTcp = address !== null && typeof address === 'object';
+    return server.on('request', isTcp ? guarded(handler) : handler);
   } catch (error) {
-    const where = 'fd' in place ? `descriptor ${place.fd}` : Object.values(place).join(':');
-    const message = `cannot listen on ${where}: ${errorMessage(error)}`;
+    const description =
+      'fd' in listenAddress
+        ? `descriptor ${listenAddress.fd}`
+        : Object.values(listenAddress).join(':');
+    const message = `cannot listen on ${description}: ${errorMessage(error)}`;
     throw new FleetError('E_FLEETD_CONFIG', message, { cause: error });
   }
 }
 
 /** A killed daemon leaves its socket file behind, which prevents listening on that path. */
-async function clear(path: string): Promise<void> {
+async function removeStaleSocket(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
-  const isUsed = await new Promise<boolean>((resolve) => {
+  const isInUse = await new Promise<boolean>((resolve) => {
     const socket = connect(path);
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false));
     socket.once('connect', () => socket.destroy());
   });
-  if (isUsed) throw new Error('another program is listening there');
+  if (isInUse) throw new Error('another program is listening there');
   rmSync(path, { force: true });
 }

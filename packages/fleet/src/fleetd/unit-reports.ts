@@ -18,9 +18,9 @@ export type MachineReportsOptions = {
 };
 
 /** Needed because a partitioned machine does not respond at all. */
-const answerMs = 5_000;
+const responseTimeoutMs = 5_000;
 /** The exit code for a missing program, from both execFile and a shell. */
-const noProgram = 127;
+const commandNotFoundCode = 127;
 
 export class MachineReports implements UnitReports {
   readonly #options: MachineReportsOptions;
@@ -29,26 +29,26 @@ export class MachineReports implements UnitReports {
     this.#options = options;
   }
 
-  async status(at: UnitPlace, signal: AbortSignal): Promise<string | undefined> {
-    if (at.machineId !== this.#options.machineId) {
-      const answer = await this.#ask(at, 'status', signal);
-      return answer === undefined ? undefined : text(answer);
+  async status(location: UnitPlace, signal: AbortSignal): Promise<string | undefined> {
+    if (location.machineId !== this.#options.machineId) {
+      const response = await this.#fetchRemote(location, 'status', signal);
+      return response === undefined ? undefined : text(response);
     }
-    const words = ['status', '--full', '--no-pager', '--', at.unit];
-    const { code, output } = await runProgram('systemctl', words);
-    return code === noProgram ? undefined : output;
+    const args = ['status', '--full', '--no-pager', '--', location.unit];
+    const { code, output } = await runProgram('systemctl', args);
+    return code === commandNotFoundCode ? undefined : output;
   }
 
-  async log(at: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined> {
+  async log(location: UnitPlace, options: LogOptions): Promise<AsyncIterable<string> | undefined> {
     const { lines, follow, signal } = options;
-    if (at.machineId === this.#options.machineId) return readJournal(at.unit, options);
-    return this.#ask(at, `log?lines=${lines}&follow=${follow}`, signal);
+    if (location.machineId === this.#options.machineId) return readJournal(location.unit, options);
+    return this.#fetchRemote(location, `log?lines=${lines}&follow=${follow}`, signal);
   }
 
   /** Returns undefined if the machine serves no reports, as is the case with the original fleetd. */
-  async #ask(
+  async #fetchRemote(
     { unit, machineId }: UnitPlace,
-    what: string,
+    endpoint: string,
     signal: AbortSignal,
   ): Promise<AsyncIterable<string> | undefined> {
     const { port, dialMap, addressOf, clock } = this.#options;
@@ -61,15 +61,15 @@ export class MachineReports implements UnitReports {
       takesStale: false,
       trace,
     });
-    const silence = new AbortController();
-    const timer = clock.setTimer(answerMs, () => silence.abort());
-    const path = `/ext/v1/units/${encodeURIComponent(unit)}/${what}`;
+    const timeout = new AbortController();
+    const timer = clock.setTimer(responseTimeoutMs, () => timeout.abort());
+    const path = `/ext/v1/units/${encodeURIComponent(unit)}/${endpoint}`;
     try {
-      const either = AbortSignal.any([signal, silence.signal]);
-      const answer = await requests.open('GET', path, { signal: either });
-      answer.once('close', () => requests.close());
-      if (answer.statusCode === 200) return answer.setEncoding('utf8') as AsyncIterable<string>;
-      answer.destroy();
+      const combinedSignal = AbortSignal.any([signal, timeout.signal]);
+      const response = await requests.open('GET', path, { signal: combinedSignal });
+      response.once('close', () => requests.close());
+      if (response.statusCode === 200) return response.setEncoding('utf8') as AsyncIterable<string>;
+      response.destroy();
     } catch {
       requests.close();
     } finally {
@@ -84,17 +84,17 @@ async function readJournal(
   unit: string,
   { lines, follow, signal }: LogOptions,
 ): Promise<AsyncIterable<string> | undefined> {
-  const words = ['--unit', unit, '--no-pager', '--lines', String(lines), '--output', 'short'];
-  const child = spawn('journalctl', [...words, ...(follow ? ['--follow'] : [])], {
+  const args = ['--unit', unit, '--no-pager', '--lines', String(lines), '--output', 'short'];
+  const child = spawn('journalctl', [...args, ...(follow ? ['--follow'] : [])], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  const isThere = await new Promise<boolean>((resolve) => {
+  const hasSpawned = await new Promise<boolean>((resolve) => {
     child.once('spawn', () => resolve(true)).once('error', () => resolve(false));
   });
-  if (!isThere) return undefined;
-  const end = (): void => void child.kill();
-  signal.addEventListener('abort', end, { once: true });
-  child.once('exit', () => signal.removeEventListener('abort', end));
-  if (signal.aborted) end();
+  if (!hasSpawned) return undefined;
+  const kill = (): void => void child.kill();
+  signal.addEventListener('abort', kill, { once: true });
+  child.once('exit', () => signal.removeEventListener('abort', kill));
+  if (signal.aborted) kill();
   return child.stdout.setEncoding('utf8') as AsyncIterable<string>;
 }

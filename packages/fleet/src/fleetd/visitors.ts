@@ -18,40 +18,48 @@ export type NameSources = {
 };
 
 /** Rejects cross-origin requests, and requests whose Host is not this machine. */
-export function guarded(handler: RequestListener, sources = sourcesHere): RequestListener {
+export function guarded(handler: RequestListener, sources = readLocalNameSources): RequestListener {
   return (request, response) => {
     // Browsers always send a Host header, but old programs may not.
     const { host = 'localhost', origin } = request.headers;
     const name = host.replace(/:\d+$/, '').toLowerCase();
-    const why = refusalOfVisit({ host, origin }, isOwnName(name, sources) ? [name] : [], cureOf);
-    if (why === undefined) {
+    const reason = refusalOfVisit(
+      { host, origin },
+      isLocalName(name, sources) ? [name] : [],
+      formatRemedy,
+    );
+    if (reason === undefined) {
       handler(request, response);
       return;
     }
     response.writeHead(403, { 'Content-Type': 'application/json', Connection: 'close' });
-    response.end(JSON.stringify(refusal(403, why).json));
+    response.end(JSON.stringify(refusal(403, reason).json));
   };
 }
 
-const cureOf = (name: string): string =>
+const formatRemedy = (name: string): string =>
   `use its IP address, or add the name ${name} for that address to its /etc/hosts`;
 
-function isOwnName(name: string, sources: () => NameSources): boolean {
+function isLocalName(name: string, sources: () => NameSources): boolean {
   // An outsider cannot control these names, because no such domains can be registered. Nodes use
   // the .corral names.
   if (!name.includes('.') || name.endsWith('.corral')) return true;
   const { hostname, addresses, hosts, resolver } = sources();
-  const own = hostname.toLowerCase();
-  const domains = wordsOf(resolver).flatMap(([key = '', ...values]) =>
+  const localHostname = hostname.toLowerCase();
+  const domains = parseFields(resolver).flatMap(([key = '', ...values]) =>
     ['search', 'domain'].includes(key) ? values : [],
   );
-  const named = wordsOf(hosts).flatMap(([address = '', ...names]) =>
+  const hostsFileNames = parseFields(hosts).flatMap(([address = '', ...names]) =>
     address.startsWith('127.') || addresses.includes(address) ? names : [],
   );
-  return [own, ...domains.map((domain) => `${own}.${domain}`), ...named].includes(name);
+  return [
+    localHostname,
+    ...domains.map((domain) => `${localHostname}.${domain}`),
+    ...hostsFileNames,
+  ].includes(name);
 }
 
-function wordsOf(text: string): readonly (readonly string[])[] {
+function parseFields(text: string): readonly (readonly string[])[] {
   const lines = text.toLowerCase().split('\n');
   return lines.map((line) =>
     line
@@ -61,18 +69,18 @@ function wordsOf(text: string): readonly (readonly string[])[] {
   );
 }
 
-function sourcesHere(): NameSources {
+function readLocalNameSources(): NameSources {
   return {
     hostname: hostname(),
-    addresses: Object.values(networkInterfaces()).flatMap((all = []) =>
-      all.map(({ address }) => address),
+    addresses: Object.values(networkInterfaces()).flatMap((entries = []) =>
+      entries.map(({ address }) => address),
     ),
-    hosts: textOf('/etc/hosts'),
-    resolver: textOf('/etc/resolv.conf'),
+    hosts: readFileOrEmpty('/etc/hosts'),
+    resolver: readFileOrEmpty('/etc/resolv.conf'),
   };
 }
 
-function textOf(file: string): string {
+function readFileOrEmpty(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch {

@@ -9,13 +9,15 @@ export type Outage = { readonly sinceMs: number; readonly seenMs: number };
 
 /** Takes one probe result per store member. Returns undefined if they do not prove an outage. */
 export function noteAnswers(
-  before: Outage | undefined,
-  answers: readonly MemberAnswer[],
+  previous: Outage | undefined,
+  results: readonly MemberAnswer[],
   nowMs: number,
 ): Outage | undefined {
-  const others = answers.filter((answer) => answer === 'has a leader' || answer === 'silent');
-  const isProof = answers.length > 0 && others.length * 2 <= answers.length;
-  return isProof ? { sinceMs: before?.sinceMs ?? nowMs, seenMs: nowMs } : undefined;
+  const possiblyServing = results.filter(
+    (result) => result === 'has a leader' || result === 'silent',
+  );
+  const provesOutage = results.length > 0 && possiblyServing.length * 2 <= results.length;
+  return provesOutage ? { sinceMs: previous?.sinceMs ?? nowMs, seenMs: nowMs } : undefined;
 }
 
 /** Whether the outage may have expired the keys of live machines, in which case engines wait for them. */

@@ -12,39 +12,48 @@ export type Pattern = {
 
 type Step = '*' | ((character: string) => boolean);
 
-const member = String.raw`(?:\\[^]|[^\]\\-])`;
-const token = new RegExp(
-  String.raw`\*|\?|\[(?<not>\^?)(?<set>(?:${member}(?:-${member})?)+)\]|\\(?<escaped>[^])|[^\\[]`,
+const setMemberPattern = String.raw`(?:\\[^]|[^\]\\-])`;
+const tokenPattern = new RegExp(
+  String.raw`\*|\?|\[(?<not>\^?)(?<set>(?:${setMemberPattern}(?:-${setMemberPattern})?)+)\]|\\(?<escaped>[^])|[^\\[]`,
   'uy',
 );
-const range = new RegExp(`(${member})(?:-(${member}))?`, 'gu');
+const rangePattern = new RegExp(`(${setMemberPattern})(?:-(${setMemberPattern}))?`, 'gu');
 
 /** Returns undefined if the pattern is malformed. */
 export function parsePattern(text: string): Pattern | undefined {
   const steps: Step[] = [];
   let prefix = '';
   let isLiteral = true;
-  token.lastIndex = 0;
-  while (token.lastIndex < text.length) {
-    const found = token.exec(text);
-    if (found === null) return undefined;
-    const [all] = found;
-    const { not, set, escaped } = found.groups ?? {};
-    if (all === '*' || all === '?' || set !== undefined) {
+  tokenPattern.lastIndex = 0;
+  while (tokenPattern.lastIndex < text.length) {
+    const match = tokenPattern.exec(text);
+    if (match === null) return undefined;
+    const [tokenText] = match;
+    const { not, set, escaped } = match.groups ?? {};
+    if (tokenText === '*' || tokenText === '?' || set !== undefined) {
       isLiteral = false;
-      steps.push(all === '*' ? '*' : all === '?' ? () => true : inSet(set ?? '', not === '^'));
+      steps.push(
+        tokenText === '*'
+          ? '*'
+          : tokenText === '?'
+            ? () => true
+            : characterSetStep(set ?? '', not === '^'),
+      );
       continue;
     }
-    const wanted = escaped ?? all;
-    if (isLiteral) prefix += wanted;
-    steps.push((character) => character === wanted);
+    const literal = escaped ?? tokenText;
+    if (isLiteral) prefix += literal;
+    steps.push((character) => character === literal);
   }
   return { text, prefix, isLiteral, matches: (name) => matches(steps, name) };
 }
 
-function inSet(set: string, isNegated: boolean): Step {
-  const bare = (one: string): string => one.replace(/^\\/, '');
-  const ranges = [...set.matchAll(range)].map(([, from = '', to = from]) => [bare(from), bare(to)]);
+function characterSetStep(set: string, isNegated: boolean): Step {
+  const unescape = (character: string): string => character.replace(/^\\/, '');
+  const ranges = [...set.matchAll(rangePattern)].map(([, from = '', to = from]) => [
+    unescape(from),
+    unescape(to),
+  ]);
   return (character) =>
     ranges.some(([from = '', to = '']) => from <= character && character <= to) !== isNegated;
 }
@@ -54,24 +63,24 @@ function inSet(set: string, isNegated: boolean): Step {
  * times name length.
  */
 function matches(steps: readonly Step[], name: string): boolean {
-  let at = 0;
+  let position = 0;
   let step = 0;
   let star: { readonly step: number; at: number } | undefined;
-  while (at < name.length) {
-    const wanted = steps[step];
-    if (wanted === '*') {
-      star = { step, at };
+  while (position < name.length) {
+    const currentStep = steps[step];
+    if (currentStep === '*') {
+      star = { step, at: position };
       step += 1;
-    } else if (wanted?.(name[at] ?? '') === true) {
+    } else if (currentStep?.(name[position] ?? '') === true) {
       step += 1;
-      at += 1;
+      position += 1;
     } else if (star === undefined) {
       return false;
     } else {
       star.at += 1;
-      at = star.at;
+      position = star.at;
       step = star.step + 1;
     }
   }
-  return steps.slice(step).every((left) => left === '*');
+  return steps.slice(step).every((remainingStep) => remainingStep === '*');
 }

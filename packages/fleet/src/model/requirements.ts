@@ -23,10 +23,10 @@ export type Requirements = {
   readonly mistakes: readonly string[];
 };
 
-type Meaning = 'machineId' | 'peers' | 'metadata' | 'conflicts' | 'replaces' | 'isGlobal';
+type RequirementField = 'machineId' | 'peers' | 'metadata' | 'conflicts' | 'replaces' | 'isGlobal';
 
 /** The order follows fleet, which reads the old names first if both are given. */
-const meanings: ReadonlyMap<string, Meaning> = new Map([
+const fieldByOption: ReadonlyMap<string, RequirementField> = new Map([
   ['X-ConditionMachineOf', 'peers'],
   ['MachineOf', 'peers'],
   ['X-ConditionMachineMetadata', 'metadata'],
@@ -43,12 +43,12 @@ const meanings: ReadonlyMap<string, Meaning> = new Map([
 /** Reads the requirements of the unit `name`, expanding the specifiers that refer to that name. */
 export function readRequirements(name: string, options: readonly UnitOption[]): Requirements {
   const mistakes: string[] = [];
-  const items = (wanted: Meaning): readonly Item[] =>
-    [...meanings].flatMap(([option, meaning]) =>
-      meaning === wanted ? itemsOf(option, { name, options, mistakes }) : [],
+  const items = (field: RequirementField): readonly Item[] =>
+    [...fieldByOption].flatMap(([option, optionField]) =>
+      optionField === field ? readItems(option, { name, options, mistakes }) : [],
     );
-  const patterns = (wanted: Meaning): readonly Pattern[] =>
-    items(wanted).flatMap(({ option, text }) => {
+  const patterns = (field: RequirementField): readonly Pattern[] =>
+    items(field).flatMap(({ option, text }) => {
       const pattern = parsePattern(text);
       if (pattern === undefined)
         mistakes.push(`${option}= has a malformed pattern: ${quote(text)}`);
@@ -56,11 +56,11 @@ export function readRequirements(name: string, options: readonly UnitOption[]): 
     });
   return {
     machineId: items('machineId')[0]?.text,
-    peers: items('peers').map((item) => peer(item, mistakes)),
-    metadata: metadata(items('metadata'), mistakes),
+    peers: items('peers').map((item) => validatePeer(item, mistakes)),
+    metadata: parseMetadata(items('metadata'), mistakes),
     conflicts: patterns('conflicts'),
     replaces: patterns('replaces'),
-    isGlobal: isTrue(items('isGlobal').at(-1), mistakes),
+    isGlobal: parseFlag(items('isGlobal').at(-1), mistakes),
     mistakes,
   };
 }
@@ -68,7 +68,7 @@ export function readRequirements(name: string, options: readonly UnitOption[]): 
 /** Returns the distinct [X-Fleet] options that fleet does not know. */
 export function unknownRequirements(options: readonly UnitOption[]): readonly string[] {
   const names = options.filter(({ section }) => section === 'X-Fleet').map(({ name }) => name);
-  return [...new Set(names)].filter((name) => !meanings.has(name));
+  return [...new Set(names)].filter((name) => !fieldByOption.has(name));
 }
 
 type Item = { readonly option: string; readonly text: string };
@@ -77,29 +77,29 @@ type Item = { readonly option: string; readonly text: string };
  * Returns the items from all lines of an option. A line holds several quoted items, a single item,
  * or space-separated names.
  */
-function itemsOf(
+function readItems(
   option: string,
-  from: {
+  source: {
     readonly name: string;
     readonly options: readonly UnitOption[];
     readonly mistakes: string[];
   },
 ): readonly Item[] {
   const hasNames = /MachineOf|Conflicts|Replaces/.test(option);
-  return from.options
+  return source.options
     .filter(({ section, name }) => section === 'X-Fleet' && name === option)
     .flatMap(({ value }) => {
-      const texts = (value.startsWith('"') && value.endsWith('"') ? quoted(value) : [value])
-        .map((text) => expand(text, from.name))
+      const texts = (value.startsWith('"') && value.endsWith('"') ? splitQuoted(value) : [value])
+        .map((text) => expand(text, source.name))
         .flatMap((text) => (hasNames ? text.split(/\s+/) : [text]))
         .filter((text) => text !== '');
-      if (texts.length === 0) from.mistakes.push(`${option}= has no value`);
+      if (texts.length === 0) source.mistakes.push(`${option}= has no value`);
       return texts.map((text) => ({ option, text }));
     });
 }
 
 /** Splits `"a=b" "c=d"` at the spaces outside quotes, and removes the quotes. */
-function quoted(value: string): readonly string[] {
+function splitQuoted(value: string): readonly string[] {
   const items = value.match(/(?:"[^"]*"|[^\s"])+/g) ?? [];
   return items.map((item) => item.replaceAll('"', ''));
 }
@@ -116,31 +116,31 @@ function expand(text: string, name: string): string {
   return text.replace(/%[nNpi]/g, (specifier) => values[specifier] ?? specifier);
 }
 
-function peer({ option, text }: Item, mistakes: string[]): string {
+function validatePeer({ option, text }: Item, mistakes: string[]): string {
   const problem = unitNameProblem(text.replaceAll('%i', 'i'));
   if (problem !== undefined)
     mistakes.push(`${option}= has an invalid unit name: ${quote(text)}: ${problem}`);
   return text;
 }
 
-function metadata(
+function parseMetadata(
   items: readonly Item[],
   mistakes: string[],
 ): ReadonlyMap<string, ReadonlySet<string>> {
-  const wanted = new Map<string, Set<string>>();
+  const allowedValues = new Map<string, Set<string>>();
   for (const { option, text } of items) {
-    const [key = '', value = '', ...more] = text.split('=');
-    if (key === '' || value === '' || more.length > 0) {
-      const advice = more.length > 0 ? '. Put each pair on its own line' : '';
+    const [key = '', value = '', ...extraParts] = text.split('=');
+    if (key === '' || value === '' || extraParts.length > 0) {
+      const advice = extraParts.length > 0 ? '. Put each pair on its own line' : '';
       mistakes.push(`${option}= must be KEY=VALUE, but is ${quote(text)}${advice}`);
       continue;
     }
-    wanted.set(key, (wanted.get(key) ?? new Set()).add(value));
+    allowedValues.set(key, (allowedValues.get(key) ?? new Set()).add(value));
   }
-  return wanted;
+  return allowedValues;
 }
 
-function isTrue(item: Item | undefined, mistakes: string[]): boolean {
+function parseFlag(item: Item | undefined, mistakes: string[]): boolean {
   if (item === undefined || /^(false|no|0|off|f)$/i.test(item.text)) return false;
   if (/^(true|yes|1|on|t)$/i.test(item.text)) return true;
   mistakes.push(`${item.option}= must be true or false, but is ${quote(item.text)}`);

@@ -1,6 +1,6 @@
 // Validates and splits unit names. The messages are those of fleet's API. (systemd.unit(5))
 
-const types = [
+const unitTypes = [
   'automount',
   'busname',
   'device',
@@ -35,15 +35,15 @@ export type UnitName = {
 export function unitNameProblem(name: string): string | undefined {
   if (name === '') return 'unit name cannot be empty';
   if (name.length > nameLengthMax) return `unit name exceeds maximum length (${nameLengthMax})`;
-  const dot = name.lastIndexOf('.');
-  if (dot < 0) return 'unit name must contain "."';
-  if (dot === name.length - 1) return 'unit name cannot end in "."';
-  const type = name.slice(dot + 1);
-  if (!types.includes(type)) return `invalid unit type: ${JSON.stringify(type)}`;
+  const dotIndex = name.lastIndexOf('.');
+  if (dotIndex < 0) return 'unit name must contain "."';
+  if (dotIndex === name.length - 1) return 'unit name cannot end in "."';
+  const type = name.slice(dotIndex + 1);
+  if (!unitTypes.includes(type)) return `invalid unit type: ${JSON.stringify(type)}`;
   if (name.includes('@') && !templateTypes.includes(type)) {
     return `invalid unit type for template: ${JSON.stringify(type)}`;
   }
-  const invalid = /[^0-9a-zA-Z:\-_.\\@]/u.exec(name.slice(0, dot))?.[0];
+  const invalid = /[^0-9a-zA-Z:\-_.\\@]/u.exec(name.slice(0, dotIndex))?.[0];
   if (invalid !== undefined) {
     return `invalid character '${JSON.stringify(invalid).slice(1, -1)}' in unit name`;
   }
@@ -53,18 +53,18 @@ export function unitNameProblem(name: string): string | undefined {
 /** Completes a name such as `web` to `web.service`. */
 export function withUnitType(name: string): string {
   const [, type = ''] = /\.([^.]*)$/.exec(name) ?? [];
-  return types.includes(type) ? name : `${name}.service`;
+  return unitTypes.includes(type) ? name : `${name}.service`;
 }
 
 /** The name must be valid. */
 export function splitUnitName(full: string): UnitName {
-  const dot = full.lastIndexOf('.');
-  const stem = full.slice(0, dot);
-  const at = stem.indexOf('@');
-  if (at < 0) return { full, stem, prefix: stem, instance: undefined, template: undefined };
-  const prefix = stem.slice(0, at);
-  const template = `${prefix}@${full.slice(dot)}`;
-  return { full, stem, prefix, instance: stem.slice(at + 1), template };
+  const dotIndex = full.lastIndexOf('.');
+  const stem = full.slice(0, dotIndex);
+  const atIndex = stem.indexOf('@');
+  if (atIndex < 0) return { full, stem, prefix: stem, instance: undefined, template: undefined };
+  const prefix = stem.slice(0, atIndex);
+  const template = `${prefix}@${full.slice(dotIndex)}`;
+  return { full, stem, prefix, instance: stem.slice(atIndex + 1), template };
 }
 
 export function isTemplate(name: string): boolean {

@@ -30,27 +30,27 @@ export function parseUnitText(
   limits: { readonly lineBytesMax?: number } = {},
 ): readonly UnitOption[] {
   const lines = text.replace(/^\ufeff/, '').split(/\r?\n/);
-  const longest = limits.lineBytesMax ?? lineBytesMax;
-  const long = lines.findIndex((line) => Buffer.byteLength(line) >= longest);
-  if (long >= 0) throw broken(long, `line too long (max ${longest} bytes)`);
+  const limit = limits.lineBytesMax ?? lineBytesMax;
+  const longLineIndex = lines.findIndex((line) => Buffer.byteLength(line) >= limit);
+  if (longLineIndex >= 0) throw parseError(longLineIndex, `line too long (max ${limit} bytes)`);
   const options: UnitOption[] = [];
   let section: string | undefined;
-  for (let at = 0; at < lines.length; at += 1) {
-    const line = (lines[at] ?? '').trimStart();
+  for (let lineIndex = 0; lineIndex < lines.length; lineIndex += 1) {
+    const line = (lines[lineIndex] ?? '').trimStart();
     if (line.startsWith('#') || line.startsWith(';')) {
-      while (/\\ ?$/.test(lines[at] ?? '')) at += 1;
+      while (/\\ ?$/.test(lines[lineIndex] ?? '')) lineIndex += 1;
     } else if (line.startsWith('[')) {
-      section = sectionName(line, at);
+      section = sectionName(line, lineIndex);
     } else if (section !== undefined && line !== '') {
       const equals = line.indexOf('=');
       if (equals < 0) {
-        const why = 'unexpected newline encountered while parsing option name: there is no "="';
-        throw broken(at, `${why}. The previous line may be missing a trailing \\`);
+        const reason = 'unexpected newline encountered while parsing option name: there is no "="';
+        throw parseError(lineIndex, `${reason}. The previous line may be missing a trailing \\`);
       }
-      const first = line.slice(equals + 1);
-      const value = continued(first, lines, at + 1);
+      const firstLine = line.slice(equals + 1);
+      const value = readContinuedValue(firstLine, lines, lineIndex + 1);
       options.push({ section, name: line.slice(0, equals).trim(), value: value.text });
-      at += value.linesMore;
+      lineIndex += value.linesMore;
     }
   }
   return options;
@@ -60,11 +60,11 @@ export function parseUnitText(
  * Builds the normalized text and hash that the registry stores and compares. Whitespace around
  * names and values is trimmed, as it is when the text is parsed.
  */
-export function unitFile(given: readonly UnitOption[]): UnitFile {
-  const options = given.map(({ section, name, value }) => ({
+export function unitFile(rawOptions: readonly UnitOption[]): UnitFile {
+  const options = rawOptions.map(({ section, name, value }) => ({
     section,
     name: name.trim(),
-    value: normalValue(value),
+    value: normalizeValue(value),
   }));
   const sections = new Map<string, string[]>();
   for (const { section, name, value } of options) {
@@ -76,43 +76,48 @@ export function unitFile(given: readonly UnitOption[]): UnitFile {
   return { options, text, hash: createHash('sha1').update(text).digest('hex') };
 }
 
-function sectionName(line: string, at: number): string {
+function sectionName(line: string, lineIndex: number): string {
   const end = line.indexOf(']');
-  if (end < 0) throw broken(at, 'unable to find end of section');
+  if (end < 0) throw parseError(lineIndex, 'unable to find end of section');
   const garbage = line.slice(end + 1).trim();
   if (garbage === '') return line.slice(1, end);
   const name = line.slice(0, end + 1);
-  throw broken(at, `found garbage after section name ${name}: ${JSON.stringify(garbage)}`);
+  throw parseError(
+    lineIndex,
+    `found garbage after section name ${name}: ${JSON.stringify(garbage)}`,
+  );
 }
 
 /** Reads a value together with its continuation lines. A blank line ends it. */
-function continued(
-  first: string,
+function readContinuedValue(
+  firstLine: string,
   lines: readonly string[],
-  next: number,
+  nextIndex: number,
 ): { readonly text: string; readonly linesMore: number } {
-  let text = first;
-  let linesMore = 0;
-  for (let line = first; line.endsWith('\\') && next + linesMore < lines.length;) {
-    line = lines[next + linesMore] ?? '';
-    linesMore += 1;
+  let text = firstLine;
+  let extraLines = 0;
+  for (let line = firstLine; line.endsWith('\\') && nextIndex + extraLines < lines.length;) {
+    line = lines[nextIndex + extraLines] ?? '';
+    extraLines += 1;
     text += '\n';
     text += line;
     if (line.trim() === '') break;
   }
-  return { text: normalValue(text), linesMore };
+  return { text: normalizeValue(text), linesMore: extraLines };
 }
 
 /**
  * Keeps the newline after a final backslash. Without it, the next option would become a
  * continuation of this one.
  */
-function normalValue(text: string): string {
+function normalizeValue(text: string): string {
   const trimmed = text.trim();
-  const isOpen = trimmed.endsWith('\\') && text.includes('\n', text.trimEnd().length);
-  return isOpen ? `${trimmed}\n` : trimmed;
+  const endsWithContinuation = trimmed.endsWith('\\') && text.includes('\n', text.trimEnd().length);
+  return endsWithContinuation ? `${trimmed}\n` : trimmed;
 }
 
-function broken(at: number, why: string): FleetError {
-  return new FleetError('E_UNIT_TEXT', `${why} (line ${at + 1})`, { details: { line: at + 1 } });
+function parseError(lineIndex: number, reason: string): FleetError {
+  return new FleetError('E_UNIT_TEXT', `${reason} (line ${lineIndex + 1})`, {
+    details: { line: lineIndex + 1 },
+  });
 }

@@ -10,13 +10,13 @@ import type { UnitOption } from './unit-text.js';
  * it may. `name` must be valid. fleet validates only new units, but replaced ones need it too.
  */
 export function unitProblem(name: string, options: readonly UnitOption[]): string | undefined {
-  const textProblem = problemOfText(options);
+  const textProblem = checkRoundTrip(options);
   if (textProblem !== undefined) return textProblem;
   const requirements = readRequirements(name, options);
   return (
-    tooMany(requirements) ??
-    unresolvable(requirements) ??
-    excluded(requirements) ??
+    checkEntryCount(requirements) ??
+    checkResolvable(requirements) ??
+    checkExclusiveOptions(requirements) ??
     requirements.mistakes.map((mistake) => `[X-Fleet] ${mistake}`)[0]
   );
 }
@@ -25,16 +25,16 @@ export function unitProblem(name: string, options: readonly UnitOption[]): strin
  * Rejects an option that a unit file cannot represent, because it would be read back from the
  * registry as a different one.
  */
-function problemOfText(options: readonly UnitOption[]): string | undefined {
+function checkRoundTrip(options: readonly UnitOption[]): string | undefined {
   const file = unitFile(options);
-  const ends = file.options.find(({ value }) => value.endsWith('\\'));
-  if (ends !== undefined) {
-    return `[${ends.section}] ${ends.name}= ends in a backslash, and nothing follows it`;
+  const danglingOption = file.options.find(({ value }) => value.endsWith('\\'));
+  if (danglingOption !== undefined) {
+    return `[${danglingOption.section}] ${danglingOption.name}= ends in a backslash, and nothing follows it`;
   }
   try {
-    const read = unitFile(parseUnitText(file.text));
-    const isSame = read.hash === file.hash && read.options.length === options.length;
-    return isSame
+    const reparsed = unitFile(parseUnitText(file.text));
+    const isUnchanged = reparsed.hash === file.hash && reparsed.options.length === options.length;
+    return isUnchanged
       ? undefined
       : 'an option contains a character that is not allowed at that position in a unit file';
   } catch (error) {
@@ -45,27 +45,27 @@ function problemOfText(options: readonly UnitOption[]): string | undefined {
 /** Limited because every peer is compared with every pattern, both here and whenever the engine places the unit. */
 const relationsMax = 1_000;
 
-function tooMany({ peers, conflicts, replaces }: Requirements): string | undefined {
+function checkEntryCount({ peers, conflicts, replaces }: Requirements): string | undefined {
   const count = peers.length + conflicts.length + replaces.length;
   if (count <= relationsMax) return undefined;
   return `[X-Fleet] MachineOf=, Conflicts= and Replaces= have ${count} entries, more than the limit of ${relationsMax}`;
 }
 
 /** Rejects a unit that requires a peer that it also conflicts with or replaces. */
-function unresolvable({ peers, conflicts, replaces }: Requirements): string | undefined {
+function checkResolvable({ peers, conflicts, replaces }: Requirements): string | undefined {
   for (const peer of peers) {
     const conflict = conflicts.find((pattern) => pattern.matches(peer));
     const replace = replaces.find((pattern) => pattern.matches(peer));
     const [kind, pattern] = conflict === undefined ? ['replace', replace] : ['conflict', conflict];
     if (pattern === undefined) continue;
-    const [one, other] = [JSON.stringify(peer), JSON.stringify(pattern.text)];
-    return `unresolvable requirements: peer ${one} matches ${kind} ${other}`;
+    const [quotedPeer, quotedPattern] = [JSON.stringify(peer), JSON.stringify(pattern.text)];
+    return `unresolvable requirements: peer ${quotedPeer} matches ${kind} ${quotedPattern}`;
   }
   return undefined;
 }
 
 /** fleet also rejects MachineID with Conflicts, but that combination is harmless. */
-function excluded(requirements: Requirements): string | undefined {
+function checkExclusiveOptions(requirements: Requirements): string | undefined {
   const has = {
     MachineID: requirements.machineId !== undefined,
     Global: requirements.isGlobal,
@@ -81,6 +81,6 @@ function excluded(requirements: Requirements): string | undefined {
     ['Global', 'Replaces'],
     ['Conflicts', 'Replaces'],
   ] as const;
-  const pair = pairs.find(([one, other]) => has[one] && has[other]);
+  const pair = pairs.find(([first, second]) => has[first] && has[second]);
   return pair === undefined ? undefined : `${pair[0]} cannot be used with ${pair[1]}`;
 }

@@ -19,28 +19,28 @@ export type ClusterViewOptions = {
 };
 
 /** Changes within this time are picked up by a single read. */
-const gatherMs = 50;
+const batchDelayMs = 50;
 /**
  * Pause for this multiple of a read's duration, up to a second. Each read fetches all units, so a
  * thousand units that arrive one by one would otherwise keep the machines busy reading.
  */
-const rest = 9;
+const restFactor = 9;
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
   readonly #listeners = new Set<(cluster: Assignments) => void>();
-  readonly #rounds: Rounds;
-  #watching = new AbortController();
+  readonly #readTask: Rounds;
+  #watchController = new AbortController();
   #latest: Assignments | undefined;
   #readAtMs = -Infinity;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({
+    this.#readTask = new Rounds({
       clock: options.clock,
       periodMs: options.rereadMs,
-      gatherMs,
-      rest,
+      gatherMs: batchDelayMs,
+      rest: restFactor,
       round: () => this.#read(),
       logger: options.logger,
       failure: 'cannot read the registry',
@@ -65,31 +65,31 @@ export class ClusterView {
 
   /** Schedules a read, for example after an outage. */
   refresh(): void {
-    this.#rounds.wake();
+    this.#readTask.wake();
   }
 
   async close(): Promise<void> {
-    await this.#rounds.close();
-    this.#watching.abort();
+    await this.#readTask.close();
+    this.#watchController.abort();
   }
 
   async #read(): Promise<void> {
-    const beginMs = this.#options.clock.now();
+    const startMs = this.#options.clock.now();
     const cluster = await this.#options.registry.assignments();
     this.#latest = cluster;
-    this.#readAtMs = beginMs;
+    this.#readAtMs = startMs;
     this.#watch(cluster.index + 1);
     for (const listener of this.#listeners) listener(cluster);
   }
 
   #watch(fromIndex: number): void {
     const { etcd, prefix, logger, isWatching } = this.#options;
-    this.#watching.abort();
+    this.#watchController.abort();
     if (!isWatching) return;
-    const { signal } = (this.#watching = new AbortController());
-    nextChange({ etcd, prefix, fromIndex, signal }).then(
+    const { signal } = (this.#watchController = new AbortController());
+    waitForChange({ etcd, prefix, fromIndex, signal }).then(
       () => {
-        if (!signal.aborted) this.#rounds.wake();
+        if (!signal.aborted) this.#readTask.wake();
       },
       (error: unknown) => {
         logger.warn('cannot watch the registry; polling instead', {
@@ -101,35 +101,35 @@ export class ClusterView {
 }
 
 /** etcd's error code for a watch index that is no longer in its history. */
-const historyCleared = 401;
+const eventIndexClearedCode = 401;
 
 /**
  * Resolves on the first change to units or machines at or after `fromIndex`, even a past one, or
  * when `signal` aborts. Ignores a machine marking a unit as launched, because no decision depends
  * on that.
  */
-async function nextChange(options: {
+async function waitForChange(options: {
   readonly etcd: Pick<EtcdClient, 'watch'>;
   readonly prefix: string;
   readonly fromIndex: number;
   readonly signal: AbortSignal;
 }): Promise<void> {
   const { etcd, prefix, fromIndex: waitIndex } = options;
-  const found = new AbortController();
-  const signal = AbortSignal.any([options.signal, found.signal]);
-  const first = async (directory: string): Promise<void> => {
+  const done = new AbortController();
+  const signal = AbortSignal.any([options.signal, done.signal]);
+  const firstChangeIn = async (directory: string): Promise<void> => {
     const key = `${prefix.replace(/\/*$/, '')}/${directory}`;
     try {
       for await (const { node } of etcd.watch(key, { recursive: true, waitIndex, signal })) {
         if (!node.key.endsWith('/job-state')) return;
       }
     } catch (error) {
-      if (!isEtcdError(error, historyCleared)) throw error;
+      if (!isEtcdError(error, eventIndexClearedCode)) throw error;
     }
   };
   try {
-    await Promise.race([first('job'), first('machines')]);
+    await Promise.race([firstChangeIn('job'), firstChangeIn('machines')]);
   } finally {
-    found.abort();
+    done.abort();
   }
 }

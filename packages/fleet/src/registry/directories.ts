@@ -8,18 +8,18 @@ import type { UnitFile } from '../model/unit-text.js';
 import { readJobHash, readMachine, readTargetState, readUnitState } from './forms.js';
 
 /** Called for a key with an invalid value. */
-export type OnBadKey = (node: EtcdNode, why: string) => void;
+export type OnBadKey = (node: EtcdNode, reason: string) => void;
 
 /** Returns the last segment of the node's key. */
 export function nameOf(node: EtcdNode): string {
   return node.key.slice(node.key.lastIndexOf('/') + 1);
 }
 
-function child(directory: EtcdNode, name: string): EtcdNode | undefined {
+function findChild(directory: EtcdNode, name: string): EtcdNode | undefined {
   return directory.nodes.find((node) => nameOf(node) === name);
 }
 
-function inOrder(directory: EtcdNode | undefined): readonly EtcdNode[] {
+function sortedChildren(directory: EtcdNode | undefined): readonly EtcdNode[] {
   return [...(directory?.nodes ?? [])].sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
@@ -29,8 +29,8 @@ export function readMachines(
   onBadKey: OnBadKey,
 ): ReadonlyMap<string, Machine> {
   const machines = new Map<string, Machine>();
-  for (const entry of inOrder(directory)) {
-    const node = child(entry, 'object');
+  for (const entry of sortedChildren(directory)) {
+    const node = findChild(entry, 'object');
     // Metadata set by users outlives the machine's presence, so the directory may exist without
     // `object`.
     if (node === undefined) continue;
@@ -40,10 +40,10 @@ export function readMachines(
       continue;
     }
     const metadata = new Map(machine.metadata);
-    for (const changed of child(entry, 'metadata')?.nodes ?? []) {
-      const key = nameOf(changed);
-      if (changed.value === undefined || changed.value === '') metadata.delete(key);
-      else metadata.set(key, changed.value);
+    for (const override of findChild(entry, 'metadata')?.nodes ?? []) {
+      const key = nameOf(override);
+      if (override.value === undefined || override.value === '') metadata.delete(key);
+      else metadata.set(key, override.value);
     }
     machines.set(machine.id, { ...machine, metadata });
   }
@@ -60,9 +60,9 @@ export function readJobEntries(
   directory: EtcdNode | undefined,
   onBadKey: OnBadKey,
 ): readonly JobEntry[] {
-  return inOrder(directory).flatMap((entry) => {
+  return sortedChildren(directory).flatMap((entry) => {
     const name = nameOf(entry);
-    const node = child(entry, 'object');
+    const node = findChild(entry, 'object');
     // A late heartbeat can leave behind the directory of a destroyed unit.
     if (node === undefined) return [];
     const hash = readJobHash(node.value ?? '');
@@ -75,25 +75,25 @@ export function readJobEntries(
       name,
       hash,
       node,
-      targetState: readTargetState(child(entry, 'target-state')?.value),
-      target: machineIn(child(entry, 'target')),
-      launchedOn: machineIn(child(entry, 'job-state')),
-      startRequest: startRequest(child(entry, 'generation')),
-      run: runIn(entry),
+      targetState: readTargetState(findChild(entry, 'target-state')?.value),
+      target: readMachineId(findChild(entry, 'target')),
+      launchedOn: readMachineId(findChild(entry, 'job-state')),
+      startRequest: readStartRequest(findChild(entry, 'generation')),
+      run: readRun(entry),
     };
   });
 }
 
-function machineIn(node: EtcdNode | undefined): string | undefined {
+function readMachineId(node: EtcdNode | undefined): string | undefined {
   return node?.value === '' ? undefined : node?.value;
 }
 
-function runIn(entry: EtcdNode): Run {
-  const id = String(child(entry, 'target-state')?.modifiedIndex ?? 0);
-  return { id, isCompleted: child(entry, 'completed')?.value === id };
+function readRun(entry: EtcdNode): Run {
+  const id = String(findChild(entry, 'target-state')?.modifiedIndex ?? 0);
+  return { id, isCompleted: findChild(entry, 'completed')?.value === id };
 }
 
-function startRequest(node: EtcdNode | undefined): StartRequest | undefined {
+function readStartRequest(node: EtcdNode | undefined): StartRequest | undefined {
   if (node === undefined) return undefined;
   const command = node.value === 'restart' ? 'restart' : 'start';
   return { generation: node.modifiedIndex, command };
@@ -102,7 +102,7 @@ function startRequest(node: EtcdNode | undefined): StartRequest | undefined {
 /** Returns the jobs whose unit file is in `files`, by name. Reuses the requirements parsed in an earlier read. */
 export function withTexts(
   entries: readonly JobEntry[],
-  known: {
+  cache: {
     readonly files: ReadonlyMap<string, UnitFile>;
     readonly jobs: ReadonlyMap<string, Job>;
   },
@@ -110,14 +110,16 @@ export function withTexts(
 ): ReadonlyMap<string, Job> {
   const jobs = new Map<string, Job>();
   for (const { hash, node, ...entry } of entries) {
-    const file = known.files.get(hash);
+    const file = cache.files.get(hash);
     if (file === undefined) {
       onBadKey(node, `its unit file ${hash} is missing or invalid`);
       continue;
     }
-    const before = known.jobs.get(entry.name);
+    const previousJob = cache.jobs.get(entry.name);
     const requirements =
-      before?.file === file ? before.requirements : readRequirements(entry.name, file.options);
+      previousJob?.file === file
+        ? previousJob.requirements
+        : readRequirements(entry.name, file.options);
     jobs.set(entry.name, { ...entry, file, requirements });
   }
   return jobs;
@@ -129,15 +131,15 @@ export function readStates(
   onBadKey: OnBadKey,
 ): ReadonlyMap<string, ReadonlyMap<string, UnitState>> {
   const states = new Map<string, ReadonlyMap<string, UnitState>>();
-  for (const unit of inOrder(directory)) {
-    const found = new Map<string, UnitState>();
-    for (const node of inOrder(unit)) {
-      const at = { unit: nameOf(unit), machineId: nameOf(node) };
-      const state = readUnitState(node.value ?? '', at);
+  for (const unit of sortedChildren(directory)) {
+    const byMachine = new Map<string, UnitState>();
+    for (const node of sortedChildren(unit)) {
+      const location = { unit: nameOf(unit), machineId: nameOf(node) };
+      const state = readUnitState(node.value ?? '', location);
       if (state === undefined) onBadKey(node, 'it is not a valid unit state');
-      else found.set(at.machineId, state);
+      else byMachine.set(location.machineId, state);
     }
-    if (found.size > 0) states.set(nameOf(unit), found);
+    if (byMachine.size > 0) states.set(nameOf(unit), byMachine);
   }
   return states;
 }

@@ -10,27 +10,27 @@ export function machineForm(machine: Machine): string {
   const { id, publicIp, metadata, isEngineDisabled, version } = machine;
   // Serialized by hand, because a JavaScript object would move numeric keys to the front.
   const pairs = [...metadata].sort(([a], [b]) => (a < b ? -1 : 1));
-  const written = pairs.map(([key, value]) => `${goJson(key)}:${goJson(value)}`).join(',');
+  const metadataJson = pairs.map(([key, value]) => `${goJson(key)}:${goJson(value)}`).join(',');
   const capabilities = goJson({ DISABLE_ENGINE: isEngineDisabled, GRPC: false });
   return (
-    `{"ID":${goJson(id)},"PublicIP":${goJson(publicIp)},"Metadata":{${written}},` +
+    `{"ID":${goJson(id)},"PublicIP":${goJson(publicIp)},"Metadata":{${metadataJson}},` +
     `"Capabilities":${capabilities},"Version":${goJson(version)}}`
   );
 }
 
 export function readMachine(text: string): Machine | undefined {
-  const json = object(text);
-  const id = string(json?.['ID']);
+  const json = parseObject(text);
+  const id = asString(json?.['ID']);
   if (json === undefined || id === '') return undefined;
-  const metadata = Object.entries(record(json['Metadata'])).map(
-    ([key, value]) => [key, string(value)] as const,
+  const metadata = Object.entries(asRecord(json['Metadata'])).map(
+    ([key, value]) => [key, asString(value)] as const,
   );
   return {
     id,
-    publicIp: string(json['PublicIP']),
+    publicIp: asString(json['PublicIP']),
     metadata: new Map(metadata),
-    isEngineDisabled: record(json['Capabilities'])['DISABLE_ENGINE'] === true,
-    version: string(json['Version']),
+    isEngineDisabled: asRecord(json['Capabilities'])['DISABLE_ENGINE'] === true,
+    version: asString(json['Version']),
   };
 }
 
@@ -49,17 +49,17 @@ export function unitStateForm(state: UnitState): string {
 
 export function readUnitState(
   text: string,
-  at: { readonly unit: string; readonly machineId: string },
+  location: { readonly unit: string; readonly machineId: string },
 ): UnitState | undefined {
-  const json = object(text);
+  const json = parseObject(text);
   if (json === undefined) return undefined;
   const { generation } = json;
   return {
-    ...at,
-    loadState: string(json['loadState']),
-    activeState: string(json['activeState']),
-    subState: string(json['subState']),
-    hash: string(json['unitHash']),
+    ...location,
+    loadState: asString(json['loadState']),
+    activeState: asString(json['activeState']),
+    subState: asString(json['subState']),
+    hash: asString(json['unitHash']),
     generation: typeof generation === 'number' ? generation : undefined,
   };
 }
@@ -71,7 +71,7 @@ export function jobForm(name: string, hash: string): string {
 
 /** Returns the hash of the job's unit file in hexadecimal. */
 export function readJobHash(text: string): string | undefined {
-  const bytes = object(text)?.['UnitHash'];
+  const bytes = parseObject(text)?.['UnitHash'];
   if (!Array.isArray(bytes) || bytes.length !== 20) return undefined;
   const isByte = (byte: unknown): boolean =>
     typeof byte === 'number' && Number.isInteger(byte) && byte >= 0 && byte <= 255;
@@ -83,7 +83,7 @@ export function textForm(text: string): string {
 }
 
 export function readText(text: string): string | undefined {
-  const raw = object(text)?.['Raw'];
+  const raw = parseObject(text)?.['Raw'];
   return typeof raw === 'string' ? raw : undefined;
 }
 
@@ -93,11 +93,11 @@ export function leaseForm(lease: Pick<Lease, 'machineId' | 'version'>): string {
 
 /** Old engines stored only their machine ID. */
 export function readLease(text: string): Pick<Lease, 'machineId' | 'version'> {
-  const json = object(text);
+  const json = parseObject(text);
   if (json === undefined) return { machineId: text, version: 0 };
   const version = json['Version'];
   return {
-    machineId: string(json['MachineID']),
+    machineId: asString(json['MachineID']),
     version: typeof version === 'number' ? version : 0,
   };
 }
@@ -107,7 +107,7 @@ export function readTargetState(text: string | undefined): TargetState {
   return targetStates.find((state) => state === text) ?? 'inactive';
 }
 
-function object(text: string): Json | undefined {
+function parseObject(text: string): Json | undefined {
   try {
     const parsed: unknown = JSON.parse(text);
     return isObject(parsed) ? parsed : undefined;
@@ -120,10 +120,10 @@ function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function record(value: unknown): Json {
+function asRecord(value: unknown): Json {
   return isObject(value) ? value : {};
 }
 
-function string(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }

@@ -12,20 +12,20 @@ import type {
 /** The segments of a key under the prefix, such as `['job', 'web.service', 'object']`. */
 export type KeyParts = readonly string[];
 
-export type Found = {
+export type ReadResult = {
   readonly node: EtcdNode | undefined;
   /** The store's index at the time of the read. A watch from the next index misses nothing. */
   readonly index: number;
 };
 
 /** etcd's error code for a refresh request that includes a value. */
-const valueOnRefresh = 211;
+const refreshWithValueCode = 211;
 
 export class RegistryKeys {
   readonly #keys: EtcdClient['keys'];
   readonly #prefix: string;
   /** Undefined until the store has been probed. */
-  #refreshes: boolean | undefined;
+  #supportsRefresh: boolean | undefined;
 
   constructor(etcd: Pick<EtcdClient, 'keys'>, prefix: string) {
     this.#keys = etcd.keys;
@@ -33,12 +33,12 @@ export class RegistryKeys {
   }
 
   /** Uses a quorum read, so that users immediately see what they wrote through another member. */
-  async read(parts: KeyParts, options: GetOptions = {}): Promise<Found> {
+  async read(parts: KeyParts, options: GetOptions = {}): Promise<ReadResult> {
     try {
-      const found = await this.#keys.get(this.#path(parts), { quorum: true, ...options });
-      return { node: found.node, index: found.etcdIndex };
+      const response = await this.#keys.get(this.#path(parts), { quorum: true, ...options });
+      return { node: response.node, index: response.etcdIndex };
     } catch (error) {
-      return { node: undefined, index: indexOfUnmet(error) };
+      return { node: undefined, index: unmetConditionIndex(error) };
     }
   }
 
@@ -49,10 +49,10 @@ export class RegistryKeys {
     { ttlMs, ...options }: Omit<SetOptions, 'ttl'> & { readonly ttlMs?: number } = {},
   ): Promise<EtcdNode | undefined> {
     try {
-      const ttl = ttlMs === undefined ? undefined : wholeSeconds(ttlMs);
+      const ttl = ttlMs === undefined ? undefined : toTtlSeconds(ttlMs);
       return (await this.#keys.set(this.#path(parts), value, { ...options, ttl })).node;
     } catch (error) {
-      indexOfUnmet(error);
+      unmetConditionIndex(error);
       return undefined;
     }
   }
@@ -63,12 +63,12 @@ export class RegistryKeys {
    */
   async keepAlive(parts: KeyParts, value: string, ttlMs: number): Promise<void> {
     if (await this.#canRefresh(parts, value, ttlMs)) {
-      const options = { prevExist: true, refresh: true, ttl: wholeSeconds(ttlMs) };
+      const options = { prevExist: true, refresh: true, ttl: toTtlSeconds(ttlMs) };
       try {
         const { node } = await this.#keys.set(this.#path(parts), undefined, options);
         if (node.value === value) return;
       } catch (error) {
-        indexOfUnmet(error);
+        unmetConditionIndex(error);
       }
     }
     await this.write(parts, value, { ttlMs });
@@ -80,16 +80,16 @@ export class RegistryKeys {
    * apart and is harmless to both.
    */
   async #canRefresh(parts: KeyParts, value: string, ttlMs: number): Promise<boolean> {
-    if (this.#refreshes !== undefined) return this.#refreshes;
+    if (this.#supportsRefresh !== undefined) return this.#supportsRefresh;
     try {
-      const options = { refresh: true, ttl: wholeSeconds(ttlMs) };
+      const options = { refresh: true, ttl: toTtlSeconds(ttlMs) };
       await this.#keys.set(this.#path(parts), value, options);
-      this.#refreshes = false;
+      this.#supportsRefresh = false;
     } catch (error) {
-      if (!isEtcdError(error, valueOnRefresh)) throw error;
-      this.#refreshes = true;
+      if (!isEtcdError(error, refreshWithValueCode)) throw error;
+      this.#supportsRefresh = true;
     }
-    return this.#refreshes;
+    return this.#supportsRefresh;
   }
 
   /** Returns false if the key is missing, or the condition in the options is not met. */
@@ -98,7 +98,7 @@ export class RegistryKeys {
       await this.#keys.delete(this.#path(parts), options);
       return true;
     } catch (error) {
-      indexOfUnmet(error);
+      unmetConditionIndex(error);
       return false;
     }
   }
@@ -109,11 +109,11 @@ export class RegistryKeys {
 }
 
 /** Returns the store index of an unmet-condition error, and rethrows any other error. */
-function indexOfUnmet(error: unknown): number {
+function unmetConditionIndex(error: unknown): number {
   if (isUnmetCondition(error)) return error.index;
   throw error;
 }
 
-function wholeSeconds(ms: number): number {
+function toTtlSeconds(ms: number): number {
   return Math.max(1, Math.round(ms / 1_000));
 }

@@ -27,9 +27,10 @@ export class LeaseKeys {
    */
   async take(
     lease: Pick<Lease, 'machineId' | 'version' | 'ttlMs'>,
-    before: number | undefined,
+    previousIndex: number | undefined,
   ): Promise<number | undefined> {
-    const condition = before === undefined ? { prevExist: false } : { prevIndex: before };
+    const condition =
+      previousIndex === undefined ? { prevExist: false } : { prevIndex: previousIndex };
     const options = { ...condition, ttlMs: lease.ttlMs };
     return (await this.#keys.write(leaseParts, leaseForm(lease), options))?.modifiedIndex;
   }
@@ -42,14 +43,14 @@ export class LeaseKeys {
    * Raises the required engine version to `localVersion` if it is lower. Returns the version that
    * is now in effect.
    */
-  async agreeOnVersion(own: number): Promise<number> {
+  async agreeOnVersion(localVersion: number): Promise<number> {
     const { node } = await this.#keys.read(versionParts);
     const text = node?.value;
     const stored = Number(text ?? 0);
     // A stored value that is not a number counts as an older version.
-    if (Number.isInteger(stored) && stored >= own) return stored;
+    if (Number.isInteger(stored) && stored >= localVersion) return stored;
     const condition = text === undefined ? { prevExist: false } : { prevValue: text };
-    const written = await this.#keys.write(versionParts, String(own), condition);
-    return written === undefined ? this.agreeOnVersion(own) : own;
+    const written = await this.#keys.write(versionParts, String(localVersion), condition);
+    return written === undefined ? this.agreeOnVersion(localVersion) : localVersion;
   }
 }

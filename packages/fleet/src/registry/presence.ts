@@ -32,8 +32,8 @@ export class Presence {
   async announce(machine: Machine): Promise<boolean> {
     const parts = this.#machineParts();
     const { node } = await this.#keys.read(parts);
-    const before = readMachine(node?.value ?? '');
-    if (before !== undefined && before.publicIp !== machine.publicIp) return false;
+    const existing = readMachine(node?.value ?? '');
+    if (existing !== undefined && existing.publicIp !== machine.publicIp) return false;
     const condition = node === undefined ? { prevExist: false } : { prevIndex: node.modifiedIndex };
     const written = await this.#keys.write(parts, machineForm(machine), {
       ...condition,
@@ -43,7 +43,7 @@ export class Presence {
   }
 
   renew(machine: Machine): Promise<void> {
-    return this.#keep(this.#machineParts(), machineForm(machine));
+    return this.#writeOrRefresh(this.#machineParts(), machineForm(machine));
   }
 
   async leave(): Promise<void> {
@@ -52,9 +52,9 @@ export class Presence {
 
   /** Also writes the legacy `state` key for fleet before 0.9, where the last machine to write wins. */
   async report(state: UnitState): Promise<void> {
-    const form = unitStateForm(state);
-    await this.#keep(['state', state.unit], form);
-    await this.#keep(['states', state.unit, this.#machineId], form);
+    const encoded = unitStateForm(state);
+    await this.#writeOrRefresh(['state', state.unit], encoded);
+    await this.#writeOrRefresh(['states', state.unit, this.#machineId], encoded);
   }
 
   /** Removes only this machine's state, because other machines may run the same global unit. */
@@ -65,7 +65,7 @@ export class Presence {
   }
 
   setLaunched(unit: string): Promise<void> {
-    return this.#keep(['job', unit, 'job-state'], this.#machineId);
+    return this.#writeOrRefresh(['job', unit, 'job-state'], this.#machineId);
   }
 
   async clearLaunched(unit: string): Promise<void> {
@@ -79,7 +79,7 @@ export class Presence {
   }
 
   /** Refreshes only the TTL if the value is unchanged. */
-  async #keep(parts: KeyParts, value: string): Promise<void> {
+  async #writeOrRefresh(parts: KeyParts, value: string): Promise<void> {
     const key = parts.join('/');
     if (this.#written.get(key) === value) await this.#keys.keepAlive(parts, value, this.#ttlMs);
     else await this.#keys.write(parts, value, { ttlMs: this.#ttlMs });

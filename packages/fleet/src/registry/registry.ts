@@ -39,7 +39,7 @@ export class Registry {
   /** The jobs from the last read. */
   #jobs: ReadonlyMap<string, Job> = new Map();
   /** The modified index of each invalid key that has already been logged. */
-  readonly #told = new Map<string, number>();
+  readonly #loggedBadKeys = new Map<string, number>();
 
   constructor(options: RegistryOptions) {
     const { etcd, prefix = defaultKeyPrefix } = options;
@@ -71,8 +71,8 @@ export class Registry {
       this.#keys.read(['states'], { recursive: true }),
       this.#lease.read(),
     ]);
-    const found = readStates(states.node, this.#onBadKey);
-    return { ...assignments, states: found, lease };
+    const unitStates = readStates(states.node, this.#onBadKey);
+    return { ...assignments, states: unitStates, lease };
   }
 
   /**
@@ -80,7 +80,7 @@ export class Registry {
    * E_UNIT_REFUSED, whose message is meant for the user.
    */
   async createUnit({ name, options, targetState }: NewUnit): Promise<void> {
-    refuse(
+    throwIfProblem(
       unitNameProblem(name) ?? unitProblem(name, options) ?? templateProblem(name, targetState),
     );
     const file = unitFile(options);
@@ -91,8 +91,8 @@ export class Registry {
 
   /** Returns false if the unit does not exist. Rejects with FleetError E_UNIT_REFUSED for a template. */
   async setTargetState(name: string, targetState: TargetState): Promise<boolean> {
-    refuse(templateProblem(name, targetState));
-    if (!(await this.#isThere(name))) return false;
+    throwIfProblem(templateProblem(name, targetState));
+    if (!(await this.#exists(name))) return false;
     await this.#keys.write(['job', name, 'target-state'], targetState);
     return true;
   }
@@ -104,8 +104,8 @@ export class Registry {
    * E_UNIT_REFUSED for a template.
    */
   async startUnit(name: string, command: StartRequest['command']): Promise<number | undefined> {
-    refuse(templateProblem(name, 'launched'));
-    if (!(await this.#isThere(name))) return undefined;
+    throwIfProblem(templateProblem(name, 'launched'));
+    if (!(await this.#exists(name))) return undefined;
     // Write the request first. An agent that saw the unit launched without it would start the unit
     // twice.
     const request = await this.#keys.write(['job', name, 'generation'], command);
@@ -115,7 +115,9 @@ export class Registry {
 
   /** Returns false if the unit does not exist. Its text is kept, because other units may share it. */
   async destroyUnit(name: string): Promise<boolean> {
-    return isOnePart(name) && (await this.#keys.remove(['job', name], { recursive: true }));
+    return (
+      isSingleKeySegment(name) && (await this.#keys.remove(['job', name], { recursive: true }))
+    );
   }
 
   /**
@@ -130,19 +132,22 @@ export class Registry {
     await this.#keys.write(['machines', machineId, 'metadata', key], value ?? '');
   }
 
-  async #isThere(name: string): Promise<boolean> {
-    return isOnePart(name) && (await this.#keys.read(['job', name, 'object'])).node !== undefined;
+  async #exists(name: string): Promise<boolean> {
+    return (
+      isSingleKeySegment(name) &&
+      (await this.#keys.read(['job', name, 'object'])).node !== undefined
+    );
   }
 
-  readonly #onBadKey: OnBadKey = ({ key, modifiedIndex }, why) => {
-    if (this.#told.get(key) === modifiedIndex) return;
-    this.#told.set(key, modifiedIndex);
-    this.#logger.warn('ignored an invalid registry value', { key, why });
+  readonly #onBadKey: OnBadKey = ({ key, modifiedIndex }, reason) => {
+    if (this.#loggedBadKeys.get(key) === modifiedIndex) return;
+    this.#loggedBadKeys.set(key, modifiedIndex);
+    this.#logger.warn('ignored an invalid registry value', { key, why: reason });
   };
 }
 
 /** Any other name would address a key that does not belong to a unit. */
-function isOnePart(name: string): boolean {
+function isSingleKeySegment(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }
 
@@ -151,6 +156,6 @@ function templateProblem(name: string, targetState: TargetState): string | undef
   return `cannot activate template ${JSON.stringify(name)}`;
 }
 
-function refuse(problem: string | undefined): void {
+function throwIfProblem(problem: string | undefined): void {
   if (problem !== undefined) throw new FleetError('E_UNIT_REFUSED', problem);
 }

@@ -12,7 +12,7 @@ const singleReadsMax = 8;
 
 export class UnitTexts {
   readonly #keys: RegistryKeys;
-  #known: ReadonlyMap<string, UnitFile> = new Map();
+  #cache: ReadonlyMap<string, UnitFile> = new Map();
 
   constructor(keys: RegistryKeys) {
     this.#keys = keys;
@@ -23,15 +23,15 @@ export class UnitTexts {
    * from the cache.
    */
   async get(hashes: Iterable<string>): Promise<ReadonlyMap<string, UnitFile>> {
-    const wanted = new Set(hashes);
-    const missing = [...wanted].filter((hash) => !this.#known.has(hash));
-    const found = new Map(this.#known);
+    const requested = new Set(hashes);
+    const missing = [...requested].filter((hash) => !this.#cache.has(hash));
+    const files = new Map(this.#cache);
     for (const node of await this.#read(missing)) {
-      const file = readFile(node);
-      if (file !== undefined) found.set(nameOf(node), file);
+      const file = decodeUnitFile(node);
+      if (file !== undefined) files.set(nameOf(node), file);
     }
-    this.#known = new Map([...found].filter(([hash]) => wanted.has(hash)));
-    return this.#known;
+    this.#cache = new Map([...files].filter(([hash]) => requested.has(hash)));
+    return this.#cache;
   }
 
   async store({ hash, text }: UnitFile): Promise<void> {
@@ -43,13 +43,13 @@ export class UnitTexts {
       const { node } = await this.#keys.read(['unit'], { recursive: true });
       return node?.nodes ?? [];
     }
-    const found = await Promise.all(hashes.map((hash) => this.#keys.read(['unit', hash])));
-    return found.flatMap(({ node }) => node ?? []);
+    const results = await Promise.all(hashes.map((hash) => this.#keys.read(['unit', hash])));
+    return results.flatMap(({ node }) => node ?? []);
   }
 }
 
 /** Applies no line limit, because other clients may have stored lines that are too long for new units. */
-function readFile(node: EtcdNode): UnitFile | undefined {
+function decodeUnitFile(node: EtcdNode): UnitFile | undefined {
   const text = readText(node.value ?? '');
   if (text === undefined) return undefined;
   try {

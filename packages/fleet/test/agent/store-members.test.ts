@@ -12,7 +12,7 @@ type Stub = { readonly url: string; leader: () => number | undefined; stop(): Pr
  * Starts a stub member with this ID. Leader requests get the status from `leader`, or no response
  * if that is undefined.
  */
-async function serve(id: string): Promise<Stub> {
+async function startStub(id: string): Promise<Stub> {
   const server = createServer((request, response) => {
     if (request.url === '/v2/stats/self') {
       response.end(`{"name":"s","id":"${id}"}`);
@@ -36,7 +36,7 @@ async function serve(id: string): Promise<Stub> {
   return stub;
 }
 
-function membersOf(list: () => readonly MemberInfo[]): StoreMembers {
+function createStoreMembers(list: () => readonly MemberInfo[]): StoreMembers {
   const etcd = { members: { list: () => Promise.resolve(list()) } };
   const members = new StoreMembers({ etcd: etcd as never, connect: {}, timeoutMs: 2_000 });
   onTestFinished(() => members.close());
@@ -48,9 +48,9 @@ const member = (id: string, ...clientUrls: readonly string[]): MemberInfo => {
 };
 
 it('distinguishes serving, leaderless, stopped and silent members', async () => {
-  const stubs = await Promise.all(['a1', 'b2', 'c3', 'd4'].map(serve));
+  const stubs = await Promise.all(['a1', 'b2', 'c3', 'd4'].map(startStub));
   const [, follower, stopped, silent] = stubs;
-  const members = membersOf(() =>
+  const members = createStoreMembers(() =>
     stubs.map(({ url }, i) => member(['a1', 'b2', 'c3', 'd4'][i]!, url)),
   );
   await members.learn();
@@ -63,14 +63,14 @@ it('distinguishes serving, leaderless, stopped and silent members', async () => 
 });
 
 it('counts a refused connection only at a URL where that member has responded before', async () => {
-  const local = await serve('a1');
-  const members = membersOf(() => [
+  const local = await startStub('a1');
+  const members = createStoreMembers(() => [
     member('a1', local.url),
     member('b2', local.url),
     member('c3'),
-    member('d4', refused),
+    member('d4', refusedUrl),
   ]);
-  const refused = await refusingUrl();
+  const refusedUrl = await refusingUrl();
   await members.learn();
 
   await local.stop();

@@ -19,17 +19,17 @@ beforeEach(async () => {
 });
 afterEach(() => api.close());
 
-const json = { 'Content-Type': 'application/json' };
-const exec = { name: 'ExecStart', section: 'Service', value: '/bin/sleep 1000' };
+const jsonHeaders = { 'Content-Type': 'application/json' };
+const execOption = { name: 'ExecStart', section: 'Service', value: '/bin/sleep 1000' };
 const put = (
   unit: string,
   body: unknown,
-  headers: Record<string, string> = json,
+  headers: Record<string, string> = jsonHeaders,
 ): Promise<Answer> =>
   api.ask('PUT', `/fleet/v1/units/${unit}`, { body: JSON.stringify(body), headers });
-const error = (code: number, message: string): string =>
+const errorBody = (code: number, message: string): string =>
   JSON.stringify({ error: { code, message } });
-const targetOf = async (unit: string): Promise<string | undefined> =>
+const targetStateOf = async (unit: string): Promise<string | undefined> =>
   (await cluster.registry.snapshot()).jobs.get(unit)?.targetState;
 
 describe('paths and methods', () => {
@@ -54,19 +54,19 @@ describe('paths and methods', () => {
     ['GET', '/fleet/v2/units', 404, ''],
     ['GET', '/metrics', 404, ''],
   ])('responds to %s %s with %i %j', async (method, path, status, message) => {
-    const got = await api.ask(method, path);
+    const response = await api.ask(method, path);
 
-    expect([got.status, got.body]).toEqual([status, error(status, message)]);
-    expect(got.headers).toMatchObject({
+    expect([response.status, response.body]).toEqual([status, errorBody(status, message)]);
+    expect(response.headers).toMatchObject({
       'content-type': 'application/json',
       server: 'fleetd/1.0.0',
     });
   });
 
   it('serves the discovery document for client libraries', async () => {
-    const got = await api.ask('GET', '/v1-alpha/discovery');
+    const response = await api.ask('GET', '/v1-alpha/discovery');
 
-    expect(JSON.parse(got.body)).toMatchObject({ id: 'fleet:v1', rootUrl: '$ENDPOINT/' });
+    expect(JSON.parse(response.body)).toMatchObject({ id: 'fleet:v1', rootUrl: '$ENDPOINT/' });
   });
 });
 
@@ -88,14 +88,14 @@ describe('/units', () => {
             currentState: 'inactive',
             desiredState: 'inactive',
             name: 'a@1.service',
-            options: [exec],
+            options: [execOption],
           },
           {
             currentState: 'launched',
             desiredState: 'launched',
             machineID: 'm1',
             name: 'b.service',
-            options: [exec],
+            options: [execOption],
           },
         ],
       }),
@@ -113,33 +113,39 @@ describe('/units', () => {
   it('gets a unit by its URL-encoded name', async () => {
     await cluster.submit('a@1.service');
 
-    const got = await api.ask('GET', '/fleet/v1/units/a%401.service?alt=json');
+    const response = await api.ask('GET', '/fleet/v1/units/a%401.service?alt=json');
 
-    expect([got.status, JSON.parse(got.body)]).toMatchObject([200, { name: 'a@1.service' }]);
+    expect([response.status, JSON.parse(response.body)]).toMatchObject([
+      200,
+      { name: 'a@1.service' },
+    ]);
     expect(await api.ask('GET', '/fleet/v1/units/b.service')).toMatchObject({
       status: 404,
-      body: error(404, 'unit does not exist'),
+      body: errorBody(404, 'unit does not exist'),
     });
   });
 
   it('creates a unit and changes its desired state', async () => {
-    expect(await put('a.service', { options: [exec] })).toMatchObject({ status: 201, body: '' });
-    expect(await targetOf('a.service')).toBe('inactive');
+    expect(await put('a.service', { options: [execOption] })).toMatchObject({
+      status: 201,
+      body: '',
+    });
+    expect(await targetStateOf('a.service')).toBe('inactive');
     expect(await put('a.service', { desiredState: 'launched' })).toMatchObject({ status: 204 });
-    expect(await targetOf('a.service')).toBe('launched');
-    const same = { name: 'a.service', desiredState: 'loaded', options: [exec] };
-    expect(await put('a.service', same)).toMatchObject({ status: 204 });
-    expect(await targetOf('a.service')).toBe('loaded');
+    expect(await targetStateOf('a.service')).toBe('launched');
+    const unchangedText = { name: 'a.service', desiredState: 'loaded', options: [execOption] };
+    expect(await put('a.service', unchangedText)).toMatchObject({ status: 204 });
+    expect(await targetStateOf('a.service')).toBe('loaded');
   });
 
   it('makes a unit inactive when its text changes, unless a desired state is included', async () => {
     await cluster.submit('a.service', 'launched');
 
-    const kept = { options: [{ ...exec, value: '/bin/b' }], desiredState: 'launched' };
-    expect((await put('a.service', kept)).status).toBe(201);
-    expect(await targetOf('a.service')).toBe('launched');
-    expect((await put('a.service', { options: [exec] })).status).toBe(201);
-    expect(await targetOf('a.service')).toBe('inactive');
+    const withState = { options: [{ ...execOption, value: '/bin/b' }], desiredState: 'launched' };
+    expect((await put('a.service', withState)).status).toBe(201);
+    expect(await targetStateOf('a.service')).toBe('launched');
+    expect((await put('a.service', { options: [execOption] })).status).toBe(201);
+    expect(await targetStateOf('a.service')).toBe('inactive');
   });
 
   it.each([
@@ -151,11 +157,11 @@ describe('/units', () => {
       400,
       'name in URL "there.service" differs from unit name in request body "b.service"',
     ],
-    ['a.foo', { options: [exec] }, 400, 'invalid unit type: "foo"'],
+    ['a.foo', { options: [execOption] }, 400, 'invalid unit type: "foo"'],
     [`${'a'.repeat(256)}.service`, {}, 400, 'unit name exceeds maximum length (256)'],
     [
       'a@.service',
-      { options: [exec], desiredState: 'launched' },
+      { options: [execOption], desiredState: 'launched' },
       400,
       'cannot activate template "a@.service"',
     ],
@@ -173,7 +179,7 @@ describe('/units', () => {
     ],
     [
       'there.service',
-      { options: [exec, { section: 'X-Fleet', name: 'MachineMetadata', value: 'x' }] },
+      { options: [execOption, { section: 'X-Fleet', name: 'MachineMetadata', value: 'x' }] },
       400,
       '[X-Fleet] MachineMetadata= must be KEY=VALUE, but is "x"',
     ],
@@ -188,9 +194,9 @@ describe('/units', () => {
     await cluster.submit('there.service');
     await cluster.submit('there@.service');
 
-    const got = await put(unit, body);
+    const response = await put(unit, body);
 
-    expect([got.status, got.body]).toEqual([status, error(status, message)]);
+    expect([response.status, response.body]).toEqual([status, errorBody(status, message)]);
     expect((await cluster.registry.snapshot()).jobs.size).toBe(2);
   });
 
@@ -199,30 +205,34 @@ describe('/units', () => {
     const send = (headers: Record<string, string | string[]>, body = '{}'): Promise<Answer> =>
       api.ask('PUT', path, { body, headers });
 
-    const only = error(415, 'only acceptable Content-Type is application/json');
-    expect((await send({ 'Content-Type': 'text/plain' })).body).toBe(only);
-    expect((await send({})).body).toBe(error(415, 'expected 1 Content-Type, got 0'));
-    const two = await send({ 'Content-Type': ['application/json', 'application/json'] });
-    expect(two.body).toBe(error(415, 'expected 1 Content-Type, got 2'));
+    const unsupportedTypeError = errorBody(415, 'only acceptable Content-Type is application/json');
+    expect((await send({ 'Content-Type': 'text/plain' })).body).toBe(unsupportedTypeError);
+    expect((await send({})).body).toBe(errorBody(415, 'expected 1 Content-Type, got 0'));
+    const duplicateHeader = await send({
+      'Content-Type': ['application/json', 'application/json'],
+    });
+    expect(duplicateHeader.body).toBe(errorBody(415, 'expected 1 Content-Type, got 2'));
     const withParameter = await send({ 'Content-Type': 'application/json; charset=utf-8' }, '{');
     expect(withParameter.body).toContain('unable to decode body: ');
-    expect((await send(json, '')).body).toBe(error(400, 'unable to decode body: it is empty'));
+    expect((await send(jsonHeaders, '')).body).toBe(
+      errorBody(400, 'unable to decode body: it is empty'),
+    );
   });
 
   it('reports a unit as launched on the first read after a stop, as a fleetctl 1.0 restart needs', async () => {
     await cluster.addMachine('m1');
     await cluster.run('a.service', 'm1');
-    const look = async (): Promise<unknown> =>
+    const getUnit = async (): Promise<unknown> =>
       JSON.parse((await api.ask('GET', '/fleet/v1/units/a.service')).body);
 
     await put('a.service', { desiredState: 'loaded' });
     await cluster.agent('m1').clearLaunched('a.service');
-    const looks = [await look(), await look()];
+    const firstReads = [await getUnit(), await getUnit()];
     await put('a.service', { desiredState: 'launched' });
     await put('a.service', { desiredState: 'loaded' });
     await put('a.service', { desiredState: 'launched' });
 
-    expect([...looks, await look()]).toMatchObject([
+    expect([...firstReads, await getUnit()]).toMatchObject([
       { currentState: 'launched', desiredState: 'loaded' },
       { currentState: 'loaded', desiredState: 'loaded' },
       { currentState: 'loaded', desiredState: 'launched' },
@@ -235,7 +245,7 @@ describe('/units', () => {
     expect(await api.ask('DELETE', '/fleet/v1/units/a.service')).toMatchObject({ status: 204 });
     expect(await api.ask('DELETE', '/fleet/v1/units/a.service')).toMatchObject({
       status: 404,
-      body: error(404, 'unit does not exist'),
+      body: errorBody(404, 'unit does not exist'),
     });
     expect((await api.ask('DELETE', '/fleet/v1/units/..%2Fmachines')).status).toBe(404);
   });
@@ -288,7 +298,10 @@ describe('/state', () => {
 
 describe('/machines', () => {
   const patch = (operations: unknown): Promise<Answer> =>
-    api.ask('PATCH', '/fleet/v1/machines', { body: JSON.stringify(operations), headers: json });
+    api.ask('PATCH', '/fleet/v1/machines', {
+      body: JSON.stringify(operations),
+      headers: jsonHeaders,
+    });
 
   it('lists machines', async () => {
     await cluster.addMachine('m2', { publicIp: '', metadata: new Map() });
@@ -302,14 +315,14 @@ describe('/machines', () => {
   it('patches metadata, accepting both value formats that clients use', async () => {
     await cluster.addMachine('m1');
 
-    const got = await patch([
+    const response = await patch([
       { op: 'add', path: '/m1/metadata/disk', value: 'ssd' },
       { op: 'replace', path: '/m1/metadata/rack', value: { value: '7' } },
       { op: 'remove', path: '/m1/metadata/region' },
       { op: 'add', path: '/unknown/metadata/disk', value: 'ssd' },
     ]);
 
-    expect([got.status, got.body]).toEqual([204, '']);
+    expect([response.status, response.body]).toEqual([204, '']);
     const { metadata } = (await cluster.registry.snapshot()).machines.get('m1')!;
     expect([...metadata]).toEqual([
       ['disk', 'ssd'],
@@ -326,9 +339,9 @@ describe('/machines', () => {
   ])('applies no operation of a patch that contains %j', async (operation, message) => {
     await cluster.addMachine('m1');
 
-    const got = await patch([{ op: 'remove', path: '/m1/metadata/region' }, operation]);
+    const response = await patch([{ op: 'remove', path: '/m1/metadata/region' }, operation]);
 
-    expect([got.status, got.body]).toEqual([400, error(400, message)]);
+    expect([response.status, response.body]).toEqual([400, errorBody(400, message)]);
     expect((await cluster.registry.snapshot()).machines.get('m1')!.metadata.size).toBe(1);
   });
 });

@@ -14,22 +14,23 @@ const client = useStore();
 const globalText = '[Service]\nExecStart=/a\n[X-Fleet]\nGlobal=true\n';
 let cluster: TestCluster;
 let api: TestApi;
-let ended: Promise<void>;
+let followEnded: Promise<void>;
 
 const reports: UnitReports = {
   status: ({ unit, machineId }: UnitPlace) => Promise.resolve(`● ${unit} on ${machineId}\n`),
-  log: (at, options) => Promise.resolve(at.machineId === 'm3' ? undefined : linesOf(at, options)),
+  log: (location, options) =>
+    Promise.resolve(location.machineId === 'm3' ? undefined : fakeLogLines(location, options)),
 };
 
-async function* linesOf(
+async function* fakeLogLines(
   { unit, machineId }: UnitPlace,
   { lines, follow, signal }: LogOptions,
 ): AsyncGenerator<string> {
   yield `${unit} ${machineId} ${lines}\n`;
   if (!follow) return;
-  const end = once(signal, 'abort');
-  ended = end.then(() => undefined);
-  await end;
+  const aborted = once(signal, 'abort');
+  followEnded = aborted.then(() => undefined);
+  await aborted;
 }
 
 beforeEach(async () => {
@@ -53,32 +54,32 @@ describe('status and log endpoints', () => {
     ['units/all.service/log', 409, 'specify one with machineID='],
     ['units/a.service/log?lines=x', 400, 'lines is not a number'],
   ])('responds to %s with %i', async (path, status, text) => {
-    const got = await api.ask('GET', `/ext/v1/${path}`);
+    const response = await api.ask('GET', `/ext/v1/${path}`);
 
-    expect([got.status, got.body]).toEqual([status, expect.stringContaining(text)]);
+    expect([response.status, response.body]).toEqual([status, expect.stringContaining(text)]);
   });
 
   it('follows a log until the client disconnects', async () => {
     const path = '/ext/v1/units/a.service/log?follow=true';
-    const asked = request({ socketPath: api.socket, path, agent: false });
-    asked.end();
-    const [response] = (await once(asked, 'response')) as [IncomingMessage];
+    const clientRequest = request({ socketPath: api.socket, path, agent: false });
+    clientRequest.end();
+    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage];
     const [line] = (await once(response, 'data')) as [Buffer];
 
     response.destroy();
 
     expect(line.toString()).toBe('a.service m1 10\n');
-    await ended;
+    await followEnded;
   });
 });
 
 describe('start requests', () => {
   it('records a restart request for a unit that is already launched', async () => {
-    const got = await api.ask('POST', '/ext/v1/units/all.service/restart');
+    const response = await api.ask('POST', '/ext/v1/units/all.service/restart');
 
     const { startRequest } = (await cluster.registry.snapshot()).jobs.get('all.service')!;
     expect(startRequest?.command).toBe('restart');
-    expect([got.status, JSON.parse(got.body)]).toEqual([
+    expect([response.status, JSON.parse(response.body)]).toEqual([
       202,
       { generation: startRequest?.generation },
     ]);

@@ -10,7 +10,7 @@ import { machineOf } from '../support/placing.js';
 
 const clock = new ManualClock();
 const log = new RecordingLog();
-const known: Snapshot = {
+const lastSnapshot: Snapshot = {
   machines: new Map([['m1', machineOf('m1')]]),
   jobs: new Map(),
   states: new Map(),
@@ -31,8 +31,8 @@ afterEach(async () => {
   etcd.close();
 });
 
-const noEtcd = 'fleet server unable to communicate with etcd: ';
-const leaderless = {
+const unavailableMessage = 'fleet server unable to communicate with etcd: ';
+const noLeaderError = {
   errorCode: 300,
   message: 'Raft Internal Error',
   cause: 'etcdserver: no leader',
@@ -47,39 +47,42 @@ describe('the API without etcd', () => {
     ['GET', '/fleet/v1/state/a.service'],
     ['DELETE', '/fleet/v1/units/a.service'],
   ])('responds to %s %s with 503 and the reason', async (method, path) => {
-    const got = await api.ask(method, path);
+    const response = await api.ask(method, path);
 
-    expect([got.status, got.body]).toEqual([503, expect.stringContaining(noEtcd)]);
-    expect(got.body).toContain('ECONNREFUSED');
+    expect([response.status, response.body]).toEqual([
+      503,
+      expect.stringContaining(unavailableMessage),
+    ]);
+    expect(response.body).toContain('ECONNREFUSED');
   });
 
   it('serves the last snapshot with its age to clients that accept stale data', async () => {
-    const unreachable = registry.snapshot.bind(registry);
-    registry.snapshot = () => Promise.resolve(known);
+    const failingSnapshot = registry.snapshot.bind(registry);
+    registry.snapshot = () => Promise.resolve(lastSnapshot);
     await api.ask('GET', '/fleet/v1/machines');
-    registry.snapshot = unreachable;
+    registry.snapshot = failingSnapshot;
     await clock.advance(3_500);
 
     const headers = { 'Cache-Control': 'max-stale' };
-    const old = await api.ask('GET', '/fleet/v1/machines', { headers });
+    const staleResponse = await api.ask('GET', '/fleet/v1/machines', { headers });
 
-    expect([old.status, old.headers.age]).toEqual([200, '4']);
-    expect(old.body).toBe('{"machines":[{"id":"m1","primaryIP":"10.0.0.1"}]}');
+    expect([staleResponse.status, staleResponse.headers.age]).toEqual([200, '4']);
+    expect(staleResponse.body).toBe('{"machines":[{"id":"m1","primaryIP":"10.0.0.1"}]}');
     expect((await api.ask('GET', '/fleet/v1/machines')).status).toBe(503);
   });
 });
 
 it.each([
-  [503, new EtcdApiError(leaderless)],
+  [503, new EtcdApiError(noLeaderError)],
   [503, new ClientError('E_UNKNOWN_OUTCOME', 'no response')],
-  [500, new EtcdApiError({ ...leaderless, errorCode: 110 })],
+  [500, new EtcdApiError({ ...noLeaderError, errorCode: 110 })],
   [500, new ClientError('E_BAD_ANSWER', 'secret')],
 ])('responds with %i if the registry fails with %s', async (status, error) => {
   registry.snapshot = () => Promise.reject(error);
 
-  const got = await api.ask('GET', '/fleet/v1/units');
+  const response = await api.ask('GET', '/fleet/v1/units');
 
-  expect(got.status).toBe(status);
-  if (status === 500) expect(got.body).toBe('{"error":{"code":500,"message":""}}');
+  expect(response.status).toBe(status);
+  if (status === 500) expect(response.body).toBe('{"error":{"code":500,"message":""}}');
   expect(JSON.stringify(log.lines)).toContain(error.message);
 });

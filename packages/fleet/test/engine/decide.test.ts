@@ -8,28 +8,28 @@ import type { Assignments } from '../../src/model/snapshot.js';
 import { carriedOut, clusterOf, targetsOf } from '../support/placing.js';
 import type { UnitPlan } from '../support/placing.js';
 
-const calm: DecisionOptions = {
+const defaultOptions: DecisionOptions = {
   nowMs: 1_000_000,
   memory: { storeSinceMs: 0, seenMs: new Map() },
   agentTtlMs: 30_000,
   movesInMinority: false,
 };
-const three = { m1: {}, m2: {}, m3: {} };
+const threeMachines = { m1: {}, m2: {}, m3: {} };
 
 /** Returns the placements after one scheduling round. */
-function place(
+function placeOnce(
   machines: Parameters<typeof clusterOf>[0],
   units: Readonly<Record<string, UnitPlan>>,
 ): Readonly<Record<string, string>> {
   const cluster = clusterOf(machines, units);
-  return targetsOf(carriedOut(cluster, decide(cluster, calm).tasks));
+  return targetsOf(carriedOut(cluster, decide(cluster, defaultOptions).tasks));
 }
 
 describe('placing a unit', () => {
   it('picks the machine with the fewest units, breaking ties by ID', () => {
     const units = { 'a.service': {}, 'b.service': {}, 'c.service': {}, 'd.service': { on: 'm1' } };
 
-    expect(place(three, units)).toEqual({
+    expect(placeOnce(threeMachines, units)).toEqual({
       'a.service': 'm2',
       'b.service': 'm3',
       'c.service': 'm1',
@@ -40,28 +40,31 @@ describe('placing a unit', () => {
   it('leaves a placed unit where it is, regardless of load', () => {
     const units = { 'a.service': { on: 'm2' }, 'b.service': { on: 'm2' } };
 
-    expect(place(three, units)).toEqual({ 'a.service': 'm2', 'b.service': 'm2' });
+    expect(placeOnce(threeMachines, units)).toEqual({ 'a.service': 'm2', 'b.service': 'm2' });
   });
 
   it.each([
     ['that is inactive', 'a.service', { state: 'inactive' }],
     ['that is a template', 'a@.service', {}],
     ['that is global', 'a.service', { asks: ['Global=true'] }],
-  ] as const)('gives no machine to a unit %s', (_, name, plan) => {
-    expect(place(three, { [name]: plan })).toEqual({});
-    expect(place(three, { [name]: { ...plan, on: 'm1' } })).toEqual({});
+  ] as const)('gives no machine to a unit %s', (_, name, spec) => {
+    expect(placeOnce(threeMachines, { [name]: spec })).toEqual({});
+    expect(placeOnce(threeMachines, { [name]: { ...spec, on: 'm1' } })).toEqual({});
   });
 
   it('matches MachineID= by the full ID or its first 8 characters', () => {
     const machines = { '1111111122222222': {}, '3333333344444444': {} };
 
-    const asked = place(machines, {
+    const placements = placeOnce(machines, {
       'a.service': { asks: ['MachineID=3333333344444444'] },
       'b.service': { asks: ['MachineID=33333333'] },
       'c.service': { asks: ['MachineID=3333'] },
     });
 
-    expect(asked).toEqual({ 'a.service': '3333333344444444', 'b.service': '3333333344444444' });
+    expect(placements).toEqual({
+      'a.service': '3333333344444444',
+      'b.service': '3333333344444444',
+    });
   });
 
   it('requires one allowed value for each metadata key, and moves a unit whose machine lacks one', () => {
@@ -70,23 +73,25 @@ describe('placing a unit', () => {
       m2: { region: 'eu', disk: 'ssd' },
       m3: { disk: 'ssd' },
     };
-    const asks = [
+    const xFleet = [
       'MachineMetadata=region=eu',
       'MachineMetadata=region=as',
       'MachineMetadata=disk=ssd',
     ];
 
-    expect(place(machines, { 'a.service': { asks, on: 'm1' } })).toEqual({ 'a.service': 'm2' });
+    expect(placeOnce(machines, { 'a.service': { asks: xFleet, on: 'm1' } })).toEqual({
+      'a.service': 'm2',
+    });
   });
 });
 
 describe('conflicting units', () => {
-  const alone = { asks: ['Conflicts=web@*.service'] };
+  const exclusive = { asks: ['Conflicts=web@*.service'] };
 
   it('spreads them over machines, and leaves the excess unplaced', () => {
-    const units = Object.fromEntries([1, 2, 3, 4].map((i) => [`web@${i}.service`, alone]));
+    const units = Object.fromEntries([1, 2, 3, 4].map((i) => [`web@${i}.service`, exclusive]));
 
-    expect(place(three, units)).toEqual({
+    expect(placeOnce(threeMachines, units)).toEqual({
       'web@1.service': 'm1',
       'web@2.service': 'm2',
       'web@3.service': 'm3',
@@ -96,18 +101,18 @@ describe('conflicting units', () => {
   it('honors a one-sided conflict, and keeps the first by name in place', () => {
     const units = { 'a.service': { on: 'm1' }, 'b.service': { asks: ['Conflicts=a.*'], on: 'm1' } };
 
-    expect(place(three, units)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
+    expect(placeOnce(threeMachines, units)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
   });
 
   it('avoids machines with a conflicting global unit, but does not move for a later one', () => {
-    const global = { asks: ['Global=true', 'MachineMetadata=disk=ssd'] };
-    const asks = ['Conflicts=g.service'];
-    const units = { 'a.service': { asks }, 'g.service': global };
-    const first = { 'a.service': { asks, on: 'm1' }, 'g.service': global };
+    const globalUnit = { asks: ['Global=true', 'MachineMetadata=disk=ssd'] };
+    const xFleet = ['Conflicts=g.service'];
+    const units = { 'a.service': { asks: xFleet }, 'g.service': globalUnit };
+    const placedFirst = { 'a.service': { asks: xFleet, on: 'm1' }, 'g.service': globalUnit };
 
-    expect(place({ m1: { disk: 'ssd' }, m2: {} }, units)).toEqual({ 'a.service': 'm2' });
-    expect(place({ m1: { disk: 'ssd' } }, units)).toEqual({});
-    expect(place({ m1: { disk: 'ssd' }, m2: {} }, first)).toEqual({ 'a.service': 'm1' });
+    expect(placeOnce({ m1: { disk: 'ssd' }, m2: {} }, units)).toEqual({ 'a.service': 'm2' });
+    expect(placeOnce({ m1: { disk: 'ssd' } }, units)).toEqual({});
+    expect(placeOnce({ m1: { disk: 'ssd' }, m2: {} }, placedFirst)).toEqual({ 'a.service': 'm1' });
   });
 });
 
@@ -121,7 +126,7 @@ describe('units with MachineOf=', () => {
       'other.service': { on: 'm2' },
     };
 
-    const placed = place(machines, units);
+    const placed = placeOnce(machines, units);
 
     expect(new Set(Object.values(placed))).toEqual(new Set(['m2']));
     expect(Object.keys(placed)).toHaveLength(4);
@@ -133,7 +138,7 @@ describe('units with MachineOf=', () => {
       'watch.service': { asks: ['MachineOf=db.service'], on: 'm1' },
     };
 
-    expect(place(three, units)).toEqual({ 'db.service': 'm2', 'watch.service': 'm2' });
+    expect(placeOnce(threeMachines, units)).toEqual({ 'db.service': 'm2', 'watch.service': 'm2' });
   });
 
   it('places part of a group if no machine can take all of it', () => {
@@ -143,7 +148,7 @@ describe('units with MachineOf=', () => {
       'lost.service': { asks: ['MachineOf=db.service', 'MachineOf=missing.service'] },
     };
 
-    expect(place(three, units)).toEqual({ 'db.service': 'm1' });
+    expect(placeOnce(threeMachines, units)).toEqual({ 'db.service': 'm1' });
   });
 
   it('places a unit next to a global peer', () => {
@@ -152,7 +157,7 @@ describe('units with MachineOf=', () => {
       'watch.service': { asks: ['MachineOf=agent.service'] },
     };
 
-    expect(place({ m1: {}, m2: { disk: 'ssd' } }, units)).toEqual({ 'watch.service': 'm2' });
+    expect(placeOnce({ m1: {}, m2: { disk: 'ssd' } }, units)).toEqual({ 'watch.service': 'm2' });
   });
 });
 
@@ -179,7 +184,7 @@ describe('units with Replaces=', () => {
     };
     const machines = { m1: { disk: 'ssd' }, m2: {}, m3: { disk: 'ssd' } };
 
-    expect(place(machines, units)).toEqual({
+    expect(placeOnce(machines, units)).toEqual({
       'new.service': 'm1',
       'old.service': 'm3',
       'watch.service': 'm3',
@@ -187,71 +192,84 @@ describe('units with Replaces=', () => {
   });
 
   it('displaces nothing across machines or in a replacement cycle', () => {
-    const circle = {
+    const cycle = {
       'a.service': { asks: ['Replaces=b.service'], on: 'm1' },
       'b.service': { asks: ['Replaces=c.service'], on: 'm1' },
       'c.service': { asks: ['Replaces=a.service'], on: 'm1' },
     };
-    const apart = { 'a.service': { asks: ['Replaces=b.*'], on: 'm1' }, 'b.service': { on: 'm2' } };
+    const separated = {
+      'a.service': { asks: ['Replaces=b.*'], on: 'm1' },
+      'b.service': { on: 'm2' },
+    };
 
-    expect(new Set(Object.values(place(three, circle)))).toEqual(new Set(['m1']));
-    expect(place(three, apart)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
+    expect(new Set(Object.values(placeOnce(threeMachines, cycle)))).toEqual(new Set(['m1']));
+    expect(placeOnce(threeMachines, separated)).toEqual({ 'a.service': 'm1', 'b.service': 'm2' });
   });
 });
 
 describe('units on a lost machine', () => {
-  const cluster = clusterOf(three, { 'a.service': { on: 'gone' }, 'b.service': { on: 'm1' } });
-  const moved = ({ tasks }: Decision): readonly string[] =>
+  const cluster = clusterOf(threeMachines, {
+    'a.service': { on: 'gone' },
+    'b.service': { on: 'm1' },
+  });
+  const formatTasks = ({ tasks }: Decision): readonly string[] =>
     tasks.map(({ kind, unit, machineId }) => `${kind} ${unit} ${machineId}`);
 
   it('moves them to another machine', () => {
-    const decision = decide(cluster, calm);
+    const decision = decide(cluster, defaultOptions);
 
-    expect(moved(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
+    expect(formatTasks(decision)).toEqual(['remove a.service gone', 'place a.service m2']);
     expect(decision.keeping).toBeUndefined();
   });
 
   it('holds them for one TTL after a store outage', () => {
-    const memory = { ...calm.memory, storeSinceMs: calm.nowMs - 29_999 };
-    const early = decide(cluster, { ...calm, memory });
-    const late = decide(cluster, { ...calm, nowMs: calm.nowMs + 1, memory });
+    const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs - 29_999 };
+    const duringHold = decide(cluster, { ...defaultOptions, memory });
+    const afterHold = decide(cluster, {
+      ...defaultOptions,
+      nowMs: defaultOptions.nowMs + 1,
+      memory,
+    });
 
-    expect([moved(early), early.keeping]).toEqual([
+    expect([formatTasks(duringHold), duringHold.keeping]).toEqual([
       [],
       'etcd was unavailable, so machines are given time to reconnect',
     ]);
-    expect(moved(late)).toHaveLength(2);
+    expect(formatTasks(afterHold)).toHaveLength(2);
   });
 
   it('removes an inactive unit even during the hold', () => {
     const units = { 'a.service': { on: 'gone', state: 'inactive' } } as const;
-    const memory = { ...calm.memory, storeSinceMs: calm.nowMs };
+    const memory = { ...defaultOptions.memory, storeSinceMs: defaultOptions.nowMs };
 
-    expect(moved(decide(clusterOf(three, units), { ...calm, memory }))).toEqual([
-      'remove a.service gone',
-    ]);
+    expect(
+      formatTasks(decide(clusterOf(threeMachines, units), { ...defaultOptions, memory })),
+    ).toEqual(['remove a.service gone']);
   });
 
   describe('when fewer than half of the machines are up', () => {
-    const five = clusterOf({ ...three, m4: {}, m5: {} }, { 'a.service': { on: 'm5' } });
-    const left = (ids: readonly string[]): Assignments => ({
-      ...five,
-      machines: new Map([...five.machines].filter(([id]) => ids.includes(id))),
+    const fullCluster = clusterOf(
+      { ...threeMachines, m4: {}, m5: {} },
+      { 'a.service': { on: 'm5' } },
+    );
+    const withOnlyMachines = (ids: readonly string[]): Assignments => ({
+      ...fullCluster,
+      machines: new Map([...fullCluster.machines].filter(([id]) => ids.includes(id))),
     });
     /** Observes the given machines at the given times, and decides at the last one. */
-    const watch = (
+    const observeAndDecide = (
       times: readonly (readonly [number, readonly string[]])[],
-      more: Partial<DecisionOptions> = {},
+      overrides: Partial<DecisionOptions> = {},
     ): Decision => {
-      let memory: Memory = calm.memory;
-      let last = five;
-      let nowMs = calm.nowMs;
-      for (const [afterMs, ids] of [[0, [...five.machines.keys()]] as const, ...times]) {
-        nowMs = calm.nowMs + afterMs;
-        last = left(ids);
-        memory = remember(last, { ...calm, nowMs, memory });
+      let memory: Memory = defaultOptions.memory;
+      let current = fullCluster;
+      let nowMs = defaultOptions.nowMs;
+      for (const [afterMs, ids] of [[0, [...fullCluster.machines.keys()]] as const, ...times]) {
+        nowMs = defaultOptions.nowMs + afterMs;
+        current = withOnlyMachines(ids);
+        memory = remember(current, { ...defaultOptions, nowMs, memory });
       }
-      return decide(last, { ...calm, nowMs, memory, ...more });
+      return decide(current, { ...defaultOptions, nowMs, memory, ...overrides });
     };
 
     it.each([
@@ -271,27 +289,34 @@ describe('units on a lost machine', () => {
         ],
       ],
     ] as const)('holds the units if the machines disappeared %s', (_, times) => {
-      const decision = watch(times);
+      const decision = observeAndDecide(times);
 
-      expect([moved(decision), decision.keeping]).toEqual([[], 'only 2 of 5 machines are up']);
+      expect([formatTasks(decision), decision.keeping]).toEqual([
+        [],
+        'only 2 of 5 machines are up',
+      ]);
     });
 
     it('moves the units once half of the machines are back, or with movesInMinority', () => {
-      const lost = [1_000, ['m1', 'm2']] as const;
+      const majorityLost = [1_000, ['m1', 'm2']] as const;
 
-      expect(moved(watch([lost, [1_000_000, ['m1', 'm2', 'm3']]]))).toHaveLength(2);
-      expect(moved(watch([lost], { movesInMinority: true }))).toHaveLength(2);
+      expect(
+        formatTasks(observeAndDecide([majorityLost, [1_000_000, ['m1', 'm2', 'm3']]])),
+      ).toHaveLength(2);
+      expect(formatTasks(observeAndDecide([majorityLost], { movesInMinority: true }))).toHaveLength(
+        2,
+      );
     });
 
     it('moves the units if the machines disappeared more than a TTL apart', () => {
-      const decision = watch([
+      const decision = observeAndDecide([
         [40_000, ['m1', 'm2', 'm3', 'm5']],
         [80_000, ['m1', 'm2', 'm5']],
         [120_000, ['m1', 'm5']],
         [160_000, ['m1']],
       ]);
 
-      expect(moved(decision)).toEqual(['remove a.service m5', 'place a.service m1']);
+      expect(formatTasks(decision)).toEqual(['remove a.service m5', 'place a.service m1']);
     });
   });
 });
@@ -299,7 +324,7 @@ describe('units on a lost machine', () => {
 describe('scheduling cost', () => {
   it('does not grow quadratically with the number of units', () => {
     let comparisons = 0;
-    const counted = ({ jobs, ...cluster }: Assignments): Assignments => ({
+    const countComparisons = ({ jobs, ...cluster }: Assignments): Assignments => ({
       ...cluster,
       jobs: new Map(
         [...jobs].map(([name, job]) => {
@@ -320,9 +345,12 @@ describe('scheduling cost', () => {
         [`log@${i}.service`, { asks: ['MachineOf=web@%i.service'] }],
       ]).flat(),
     );
-    const five = { m1: {}, m2: {}, m3: {}, m4: {}, m5: {} };
+    const fiveMachines = { m1: {}, m2: {}, m3: {}, m4: {}, m5: {} };
 
-    const { tasks, unplaced } = decide(counted(clusterOf(five, units)), calm);
+    const { tasks, unplaced } = decide(
+      countComparisons(clusterOf(fiveMachines, units)),
+      defaultOptions,
+    );
 
     expect([tasks.length, unplaced.size]).toEqual([10, 990]);
     expect(comparisons).toBeLessThan(2_000);

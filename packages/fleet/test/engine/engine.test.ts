@@ -14,17 +14,17 @@ import { useStore } from '../support/store.js';
 
 const client = useStore();
 let cluster: TestCluster;
-const started: (() => Promise<void>)[] = [];
+const closers: (() => Promise<void>)[] = [];
 
 beforeEach(() => {
   cluster = new TestCluster(client());
 });
 
 afterEach(async () => {
-  await Promise.all(started.splice(0).map((close) => close()));
+  await Promise.all(closers.splice(0).map((close) => close()));
 });
 
-type Started = { readonly line: Line; close(): Promise<void> };
+type StartedEngine = { readonly line: Line; close(): Promise<void> };
 
 function startEngine(
   machineId: string,
@@ -41,9 +41,9 @@ function startEngine(
     readonly leaseMs?: number;
     readonly agentTtlMs?: number;
   } = {},
-): Started {
-  const line = new Line(client());
-  const { etcd } = line;
+): StartedEngine {
+  const connection = new Line(client());
+  const { etcd } = connection;
   const { prefix } = cluster;
   const view = new ClusterView({
     etcd,
@@ -67,47 +67,47 @@ function startEngine(
   });
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= engine.close().then(() => view.close()));
-  started.push(close);
-  return { line, close };
+  closers.push(close);
+  return { line: connection, close };
 }
 
-async function targets(): Promise<Readonly<Record<string, string | undefined>>> {
+async function readPlacements(): Promise<Readonly<Record<string, string | undefined>>> {
   const { jobs } = await cluster.registry.assignments();
   return Object.fromEntries([...jobs.values()].map(({ name, target }) => [name, target]));
 }
 
-const until = (assertion: () => Promise<void>): Promise<void> =>
+const waitFor = (assertion: () => Promise<void>): Promise<void> =>
   vi.waitFor(assertion, { timeout: 10_000 });
-const untilLeader = (machineId: string): Promise<void> =>
-  until(async () => expect((await cluster.registry.snapshot()).lease?.machineId).toBe(machineId));
+const waitForLeader = (machineId: string): Promise<void> =>
+  waitFor(async () => expect((await cluster.registry.snapshot()).lease?.machineId).toBe(machineId));
 
 describe('the leading engine', () => {
   it('places units and moves them as the cluster changes', async () => {
     await Promise.all([cluster.addMachine('m1'), cluster.addMachine('m2')]);
     startEngine('m1');
-    await untilLeader('m1');
+    await waitForLeader('m1');
 
     await cluster.submit('a.service', 'launched');
     await cluster.submit('b.service', 'launched');
-    await until(async () =>
-      expect(await targets()).toEqual({ 'a.service': 'm1', 'b.service': 'm2' }),
+    await waitFor(async () =>
+      expect(await readPlacements()).toEqual({ 'a.service': 'm1', 'b.service': 'm2' }),
     );
     await cluster.registry.setTargetState('a.service', 'inactive');
 
-    await until(async () =>
-      expect(await targets()).toEqual({ 'a.service': undefined, 'b.service': 'm2' }),
+    await waitFor(async () =>
+      expect(await readPlacements()).toEqual({ 'a.service': undefined, 'b.service': 'm2' }),
     );
   });
 
   it('lets another engine take over when it is closed', async () => {
     const lease = { leaseMs: 60_000 };
     const first = startEngine('m1', lease);
-    await untilLeader('m1');
+    await waitForLeader('m1');
     startEngine('m2', lease);
 
     await first.close();
 
-    await untilLeader('m2');
+    await waitForLeader('m2');
   });
 
   it('is replaced by another engine when its lease expires', async () => {
@@ -116,7 +116,7 @@ describe('the leading engine', () => {
 
     startEngine('m1');
 
-    await untilLeader('m1');
+    await waitForLeader('m1');
   });
 
   it('does not mistake the interval between its rounds for an outage', async () => {
@@ -126,9 +126,9 @@ describe('the leading engine', () => {
     const clock = new ManualClock();
     startEngine('m1', { clock, intervalMs: 2_000, leaseMs: 10_000, agentTtlMs: 3_000 });
 
-    await until(async () => {
+    await waitFor(async () => {
       await clock.advance(100);
-      expect(await targets()).toEqual({ 'a.service': 'm1' });
+      expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
     });
   });
 
@@ -138,32 +138,32 @@ describe('the leading engine', () => {
     await cluster.place('a.service', 'm2');
     const clock = new ManualClock();
     const log = new RecordingLog();
-    const { line } = startEngine('m1', {
+    const { line: connection } = startEngine('m1', {
       clock,
       logger: log,
       intervalMs: 2_000,
       leaseMs: 10_000,
     });
-    const pass = async (ms: number): Promise<void> => {
-      for (let at = 0; at < ms; at += 1_000) {
+    const advance = async (ms: number): Promise<void> => {
+      for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 1_000) {
         await clock.advance(1_000);
-        await line.quiet();
+        await connection.quiet();
       }
     };
-    await pass(40_000);
+    await advance(40_000);
 
-    line.isCut = true;
-    await pass(16_000);
+    connection.isCut = true;
+    await advance(16_000);
     await client().keys.delete(`${cluster.prefix}machines/m2`, { recursive: true });
-    line.isCut = false;
-    await pass(25_000);
-    const early = await targets();
-    await pass(20_000);
+    connection.isCut = false;
+    await advance(25_000);
+    const placementsDuringHold = await readPlacements();
+    await advance(20_000);
 
-    expect(early).toEqual({ 'a.service': 'm2' });
+    expect(placementsDuringHold).toEqual({ 'a.service': 'm2' });
     expect(log.lines.map(({ message }) => message)).toContain(
       'units stay placed on machines that are gone',
     );
-    expect(await targets()).toEqual({ 'a.service': 'm1' });
+    expect(await readPlacements()).toEqual({ 'a.service': 'm1' });
   });
 });

@@ -4,15 +4,15 @@ import type { Explanation } from '../../src/engine/explain.js';
 import { clusterOf } from '../support/placing.js';
 import type { UnitPlan } from '../support/placing.js';
 
-const long = '1b7d49281b7d49281b7d49281b7d4928';
-const machines = { [long]: { region: 'eu' }, m2: {} };
+const longId = '1b7d49281b7d49281b7d49281b7d4928';
+const machines = { [longId]: { region: 'eu' }, m2: {} };
 const lease = { machineId: 'm2', version: 1, ttlMs: 10_000, index: 1 };
 
 function explain(
   units: Readonly<Record<string, UnitPlan>>,
-  more: { readonly lease?: typeof lease | undefined } = { lease },
+  overrides: { readonly lease?: typeof lease | undefined } = { lease },
 ): Explanation | undefined {
-  return explainUnit({ ...clusterOf(machines, units), lease: more.lease }, 'a.service');
+  return explainUnit({ ...clusterOf(machines, units), lease: overrides.lease }, 'a.service');
 }
 
 describe('explainUnit', () => {
@@ -22,7 +22,7 @@ describe('explainUnit', () => {
       { 'a.service': { state: 'inactive' } },
       'it has been submitted, but not loaded or started',
     ],
-    ['is on a machine', { 'a.service': { on: long } }, 'it is on 1b7d4928...'],
+    ['is on a machine', { 'a.service': { on: longId } }, 'it is on 1b7d4928...'],
     ['has no machine yet', { 'a.service': { asks: ['MachineID=m2'] } }, 'it will be placed on m2'],
     [
       'lost its machine',
@@ -39,7 +39,7 @@ describe('explainUnit', () => {
       'fits nowhere',
       {
         'a.service': { asks: ['MachineMetadata=region=eu', 'Conflicts=b.*'] },
-        'b.service': { on: long },
+        'b.service': { on: longId },
       },
       'no machine can run it. 1b7d4928...: it conflicts with b.service; m2: MachineMetadata= ' +
         'requires region=eu, but the machine has no region',
@@ -59,19 +59,19 @@ describe('explainUnit', () => {
     [{ 'b.service': { asks: ['MachineID=m3'] } }, 'has no machine either'],
     [{ 'b.service': { asks: ['Global=true', 'MachineID=m3'] } }, 'does not run there'],
   ])('explains what is wrong with a MachineOf= peer: %j', (units, state) => {
-    const found = explain({ 'a.service': { asks: ['MachineOf=b.service'] }, ...units });
+    const explanation = explain({ 'a.service': { asks: ['MachineOf=b.service'] }, ...units });
 
-    expect(found?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
+    expect(explanation?.machines.get('m2')).toBe(`MachineOf= requires b.service, which ${state}`);
   });
 
   it('gives the obstacle for each machine', () => {
-    const found = explain({
+    const explanation = explain({
       'a.service': { asks: ['MachineOf=b.service', 'MachineMetadata=region=us'] },
       'b.service': { on: 'm2' },
     });
 
-    expect(Object.fromEntries(found?.machines ?? [])).toEqual({
-      [long]: 'MachineMetadata= requires region=us, but the machine has region=eu',
+    expect(Object.fromEntries(explanation?.machines ?? [])).toEqual({
+      [longId]: 'MachineMetadata= requires region=us, but the machine has region=eu',
       m2: 'MachineMetadata= requires region=us, but the machine has no region',
     });
   });

@@ -7,7 +7,7 @@ import { unitsOn } from '../../src/engine/units-on-machine.js';
 import type { Assignments, Job } from '../../src/model/snapshot.js';
 import { carriedOut, clusterOf } from '../support/placing.js';
 
-const asks = [
+const requirementLines = [
   'Conflicts=a@*.service',
   'Conflicts=b.service',
   'Conflicts=*',
@@ -26,7 +26,7 @@ const asks = [
 const names = ['a@1', 'a@2', 'a@3', 'b', 'c', 'd', 'e', 'f@'].map((name) => `${name}.service`);
 const ids = ['m1', 'm2', 'm3'];
 
-const cluster = fc
+const clusterArbitrary = fc
   .record({
     machines: fc.dictionary(
       fc.constantFrom(...ids),
@@ -35,7 +35,7 @@ const cluster = fc
     units: fc.dictionary(
       fc.constantFrom(...names),
       fc.record({
-        asks: fc.subarray(asks, { maxLength: 3 }),
+        asks: fc.subarray(requirementLines, { maxLength: 3 }),
         on: fc.constantFrom(undefined, ...ids, 'gone'),
         state: fc.constantFrom('launched', 'launched', 'loaded', 'inactive'),
       }),
@@ -50,51 +50,51 @@ const options = {
   movesInMinority: false,
 };
 
-const round = (from: Assignments): Assignments =>
-  carriedOut(from, decide(from, { ...options, movesInMinority: true }).tasks);
+const runRound = (assignments: Assignments): Assignments =>
+  carriedOut(assignments, decide(assignments, { ...options, movesInMinority: true }).tasks);
 
-const excludes = (one: Job, other: Job): boolean =>
-  one.name !== other.name &&
-  (one.requirements.conflicts.some((pattern) => pattern.matches(other.name)) ||
-    other.requirements.conflicts.some((pattern) => pattern.matches(one.name)));
+const conflicts = (job: Job, other: Job): boolean =>
+  job.name !== other.name &&
+  (job.requirements.conflicts.some((pattern) => pattern.matches(other.name)) ||
+    other.requirements.conflicts.some((pattern) => pattern.matches(job.name)));
 
 const placedOn = ({ jobs }: Assignments, id: string): readonly Job[] =>
   [...jobs.values()].filter(({ target }) => target === id);
 
 /** Returns the units that must share the job's machine, directly or indirectly. */
-function needs(job: Job, { jobs }: Assignments): readonly Job[] {
-  const found = new Set([job]);
-  for (const { requirements } of found) {
+function requiredPeers(job: Job, { jobs }: Assignments): readonly Job[] {
+  const reached = new Set([job]);
+  for (const { requirements } of reached) {
     for (const peer of requirements.peers) {
       const other = jobs.get(peer);
-      if (other !== undefined) found.add(other);
+      if (other !== undefined) reached.add(other);
     }
   }
-  return [...found];
+  return [...reached];
 }
 
 /** Ignores `Replaces=` and templates. */
-function fits(job: Job, id: string, all: Assignments): boolean {
+function fits(job: Job, id: string, assignments: Assignments): boolean {
   const { machineId, metadata, peers } = job.requirements;
-  const machine = all.machines.get(id);
-  const there = unitsOn(all, id, []);
+  const machine = assignments.machines.get(id);
+  const unitsOnMachine = unitsOn(assignments, id, []);
   return (
     (machineId === undefined || machineId === id) &&
     [...metadata].every(([key, values]) => values.has(machine?.metadata.get(key) ?? '')) &&
-    peers.every((peer) => there.some(({ name }) => name === peer)) &&
-    !there.some((other) => excludes(job, other)) &&
-    !needs(job, all).some((other) => excludes(job, other))
+    peers.every((peer) => unitsOnMachine.some(({ name }) => name === peer)) &&
+    !unitsOnMachine.some((other) => conflicts(job, other)) &&
+    !requiredPeers(job, assignments).some((other) => conflicts(job, other))
   );
 }
 
 it('never places conflicting units together, or any unit on an absent machine', () => {
   fc.assert(
-    fc.property(cluster, (before) => {
-      const after = round(before);
+    fc.property(clusterArbitrary, (before) => {
+      const after = runRound(before);
       for (const job of after.jobs.values()) {
         if (job.target === undefined) continue;
         expect([...after.machines.keys()]).toContain(job.target);
-        expect(placedOn(after, job.target).filter((other) => excludes(job, other))).toEqual([]);
+        expect(placedOn(after, job.target).filter((other) => conflicts(job, other))).toEqual([]);
       }
     }),
     { numRuns: 1_000 },
@@ -123,8 +123,8 @@ const needsWhatItExcludes = clusterOf(
 
 it('places every unit that fits within two rounds, and eventually stops moving units', () => {
   fc.assert(
-    fc.property(cluster, (before) => {
-      const after = round(round(before));
+    fc.property(clusterArbitrary, (before) => {
+      const after = runRound(runRound(before));
       const waiting = [...after.jobs.values()].filter(
         ({ name, target, targetState, requirements }) =>
           target === undefined &&
@@ -132,17 +132,17 @@ it('places every unit that fits within two rounds, and eventually stops moving u
           !requirements.isGlobal &&
           name !== 'f@.service',
       );
-      const isPushed = ({ name }: Job): boolean =>
+      const isReplaced = ({ name }: Job): boolean =>
         [...after.jobs.values()].some(({ requirements }) =>
           requirements.replaces.some((pattern) => pattern.matches(name)),
         );
-      const fitting = waiting
-        .filter((job) => !isPushed(job))
+      const fittingMachines = waiting
+        .filter((job) => !isReplaced(job))
         .flatMap((job) => [...after.machines.keys()].filter((id) => fits(job, id, after)));
-      expect(fitting).toEqual([]);
+      expect(fittingMachines).toEqual([]);
       // A displaced unit may in turn displace another on its new machine.
-      const settled = names.reduce(round, after);
-      expect(round(settled)).toEqual(settled);
+      const settled = names.reduce(runRound, after);
+      expect(runRound(settled)).toEqual(settled);
     }),
     { numRuns: 1_000, examples: [[needsWhatItReplaces], [needsWhatItExcludes]] },
   );
@@ -164,17 +164,17 @@ const yieldsToAnotherGlobal = clusterOf(
 
 it('never displaces a global unit with a newly placed one', () => {
   fc.assert(
-    fc.property(cluster, (before) => {
-      const after = round(before);
+    fc.property(clusterArbitrary, (before) => {
+      const after = runRound(before);
       const jobs = [...after.jobs].map(([name, job]): [string, Job] => {
         const isNew = before.jobs.get(name)?.target !== job.target;
         return [name, isNew ? { ...job, target: undefined } : job];
       });
       const withoutNew = { ...after, jobs: new Map(jobs) };
       for (const id of after.machines.keys()) {
-        const there = unitsOn(after, id, []).map(({ name }) => name);
-        const others = unitsOn(withoutNew, id, []).map(({ name }) => name);
-        expect(others.filter((name) => !there.includes(name))).toEqual([]);
+        const unitsOnMachine = unitsOn(after, id, []).map(({ name }) => name);
+        const unitsWithoutNew = unitsOn(withoutNew, id, []).map(({ name }) => name);
+        expect(unitsWithoutNew.filter((name) => !unitsOnMachine.includes(name))).toEqual([]);
       }
     }),
     { numRuns: 1_000, examples: [[yieldsToAnotherGlobal]] },
@@ -183,15 +183,15 @@ it('never displaces a global unit with a newly placed one', () => {
 
 it('decides the same regardless of the order in which the cluster is read', () => {
   fc.assert(
-    fc.property(cluster, (before) => {
-      const turned = {
+    fc.property(clusterArbitrary, (before) => {
+      const reversed = {
         ...before,
         machines: new Map([...before.machines].reverse()),
         jobs: new Map([...before.jobs].reverse()),
       };
-      const [one, other] = [decide(before, options), decide(turned, options)];
-      expect(other.tasks).toEqual(one.tasks);
-      expect(other.unplaced).toEqual(one.unplaced);
+      const [original, reordered] = [decide(before, options), decide(reversed, options)];
+      expect(reordered.tasks).toEqual(original.tasks);
+      expect(reordered.unplaced).toEqual(original.unplaced);
     }),
   );
 });

@@ -40,9 +40,9 @@ describe('readCommandLine', () => {
     ['start --no-block=x', '--no-block: "x" must be true or false. See fleetctl --help'],
     ['start --block-attempts x', '--block-attempts: "x" is not a number. See fleetctl --help'],
   ])('rejects an invalid command line with exit code 2: %s', async (line, message) => {
-    const ran = await fleetctl(line.split(' '));
+    const result = await fleetctl(line.split(' '));
 
-    expect(ran).toMatchObject({ code: 2, stdout: '', stderr: `fleetctl: ${message}\n` });
+    expect(result).toMatchObject({ code: 2, stdout: '', stderr: `fleetctl: ${message}\n` });
     expect(() => read(line)).toThrow(expect.objectContaining({ code: 'E_FLEETCTL_USAGE' }));
   });
 });

@@ -16,12 +16,12 @@ import { fleetctl } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
-let world: World;
+let fixture: World;
 
 beforeEach(async () => {
-  world = await World.start(client());
+  fixture = await World.start(client());
 });
-afterEach(() => world.close());
+afterEach(() => fixture.close());
 
 /** Starts `server` on a loopback port and returns its host:port. */
 async function listen(server: Server): Promise<string> {
@@ -39,37 +39,37 @@ describe('endpoints', () => {
       'unix:///no/such.sock',
       'cannot reach fleetd at unix:///no/such.sock: the socket does not exist',
     ],
-  ])('rejects %s with a reason', async (endpoint, why) => {
-    const ran = await fleetctl(['--endpoint', endpoint, 'list-units']);
+  ])('rejects %s with a reason', async (endpoint, reason) => {
+    const result = await fleetctl(['--endpoint', endpoint, 'list-units']);
 
-    expect(ran.code).toBe(1);
-    expect(ran.stderr).toContain(why);
+    expect(result.code).toBe(1);
+    expect(result.stderr).toContain(reason);
   });
 
   it('reports a refused connection to an HTTP endpoint', async () => {
-    const ran = await fleetctl(['--endpoint', await refusingUrl(), 'list-units']);
+    const result = await fleetctl(['--endpoint', await refusingUrl(), 'list-units']);
 
-    expect(ran.stderr).toContain('connection refused. Is fleetd running there?');
+    expect(result.stderr).toContain('connection refused. Is fleetd running there?');
   });
 
   it('suggests --driver=etcd when the endpoint is an etcd', async () => {
     const endpoint = client().endpoints[0] ?? '';
 
-    const ran = await fleetctl(['--endpoint', endpoint, '--driver=API', 'list-units']);
+    const result = await fleetctl(['--endpoint', endpoint, '--driver=API', 'list-units']);
 
-    expect(ran.stderr).toContain('For etcd, add --driver=etcd');
+    expect(result.stderr).toContain('For etcd, add --driver=etcd');
   });
 
   it('reports a response that is not from a fleetd', async () => {
-    const place = await listen(createServer((_request, response) => response.end('<html>')));
+    const hostPort = await listen(createServer((_request, response) => response.end('<html>')));
 
-    const ran = await fleetctl(['--endpoint', `http://${place}`, 'list-units']);
+    const result = await fleetctl(['--endpoint', `http://${hostPort}`, 'list-units']);
 
-    expect(ran.stderr).toContain('returned 200 with "<html>"');
+    expect(result.stderr).toContain('returned 200 with "<html>"');
   });
 
   it('fails with E_FLEET_API when the endpoint is unreachable', async () => {
-    const address = { socketPath: `${world.folder}/none.sock` };
+    const address = { socketPath: `${fixture.folder}/none.sock` };
     const trace = (): void => undefined;
     const requests = new ApiRequests({ address, takesStale: false, trace });
 
@@ -77,53 +77,55 @@ describe('endpoints', () => {
   });
 
   it('rejects an unknown driver', async () => {
-    const ran = await fleetctl(['--driver', 'foo', 'list-units']);
+    const result = await fleetctl(['--driver', 'foo', 'list-units']);
 
-    expect(ran.stderr).toContain('Unable to initialize client: unrecognized driver "foo"');
+    expect(result.stderr).toContain('Unable to initialize client: unrecognized driver "foo"');
   });
 });
 
 it.runIf(opensslFound)('requires the CA of fleetd for HTTPS', async () => {
-  const ca = makeAuthority(world.folder);
+  const ca = makeAuthority(fixture.folder);
   const { cert, key } = ca.issue('fleetd', {});
   const files = { cert: readFileSync(cert), key: readFileSync(key) };
   const server = createTlsServer(files, (_request, response) => {
     response.end('{"machines":[{"id":"m1"}]}');
   });
   const url = `https://${await listen(server)}`;
-  const list = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
+  const listArgs = ['--endpoint', url, 'list-machines', '--no-legend', '--fields', 'machine'];
 
-  expect((await fleetctl(list)).stderr).toContain('certificate');
-  expect((await fleetctl(['--ca-file', ca.cert, ...list])).stdout).toBe('m1...\n');
+  expect((await fleetctl(listArgs)).stderr).toContain('certificate');
+  expect((await fleetctl(['--ca-file', ca.cert, ...listArgs])).stdout).toBe('m1...\n');
 });
 
 it('prints the requests with --debug', async () => {
-  const { stderr } = await world.run('--debug cat a');
+  const { stderr } = await fixture.run('--debug cat a');
 
-  expect(stderr).toContain(`GET unix://${world.api.socket}/fleet/v1/units/a.service\n404 `);
+  expect(stderr).toContain(`GET unix://${fixture.api.socket}/fleet/v1/units/a.service\n404 `);
 });
 
 it('lists stale data with a warning while fleetd cannot reach etcd', async () => {
-  const { registry } = world.cluster;
-  await world.run('list-machines');
-  await world.agent.stop();
+  const { registry } = fixture.cluster;
+  await fixture.run('list-machines');
+  await fixture.agent.stop();
   registry.snapshot = () => Promise.reject(new ClientError('E_NO_ENDPOINT', 'no endpoint'));
 
-  const ran = await world.run('list-machines --no-legend');
+  const result = await fixture.run('list-machines --no-legend');
 
-  expect([ran.code, ran.stdout]).toEqual([0, 'm1...\t10.0.0.3\tregion=eu\n']);
-  expect(ran.stderr).toMatch(/^WARNING: fleetd cannot reach etcd\. This data is \d+ seconds old/);
+  expect([result.code, result.stdout]).toEqual([0, 'm1...\t10.0.0.3\tregion=eu\n']);
+  expect(result.stderr).toMatch(
+    /^WARNING: fleetd cannot reach etcd\. This data is \d+ seconds old/,
+  );
 });
 
 describe('--tunnel', () => {
   it('uses ssh to forward a local socket to fleetd', async () => {
-    const started: string[] = [];
+    const commands: string[] = [];
     let socket = '';
 
-    const ran = await world.run('--tunnel bastion:2222 list-machines --no-legend', {
-      startProgram: (words) => {
-        started.push(words.join(' '));
-        const [from = '', to = ''] = (words[words.indexOf('-L') + 1] ?? '').split(':');
+    const result = await fixture.run('--tunnel bastion:2222 list-machines --no-legend', {
+      startProgram: (argv) => {
+        commands.push(argv.join(' '));
+        const [from = '', to = ''] = (argv[argv.indexOf('-L') + 1] ?? '').split(':');
         socket = from;
         const relay = createSocketServer((local) => {
           const remote = connect(to);
@@ -134,18 +136,18 @@ describe('--tunnel', () => {
       },
     });
 
-    expect([ran.code, ran.stdout]).toEqual([0, 'm1...\t10.0.0.3\tregion=eu\n']);
-    const forward = `-L ${socket}:${world.api.socket} -- bastion`;
-    expect(started).toEqual([
+    expect([result.code, result.stdout]).toEqual([0, 'm1...\t10.0.0.3\tregion=eu\n']);
+    const forward = `-L ${socket}:${fixture.api.socket} -- bastion`;
+    expect(commands).toEqual([
       `ssh -o ConnectTimeout=10 -l core -p 2222 -N -o ExitOnForwardFailure=yes ${forward}`,
     ]);
     expect(existsSync(socket)).toBe(false);
   });
 
   it('fails when ssh exits', async () => {
-    const ran = await world.run('--tunnel bastion list-machines');
+    const result = await fixture.run('--tunnel bastion list-machines');
 
-    expect(ran.stderr).toContain('ssh could not open a tunnel to bastion (exit code 1)');
+    expect(result.stderr).toContain('ssh could not open a tunnel to bastion (exit code 1)');
   });
 });
 
@@ -154,7 +156,7 @@ it('connects standard input and output to a socket with fd-forward', async () =>
   const output = new PassThrough();
   input.write('GET /fleet/v1/machines HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
 
-  const { code } = await fleetctl(['fd-forward', world.api.socket], { input, output });
+  const { code } = await fleetctl(['fd-forward', fixture.api.socket], { input, output });
 
   output.end();
   expect(code).toBe(0);

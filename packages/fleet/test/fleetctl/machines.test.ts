@@ -12,18 +12,18 @@ const reports: UnitReports = {
   log: ({ unit }, { lines }) => Promise.resolve(Readable.from([`${unit} ${lines}\n`])),
 };
 const ssh = 'ssh -o ConnectTimeout=10 -l core';
-let world: World;
+let fixture: World;
 
 /** Shares one cluster with two units among the tests of a `describe` block. */
-function useUnits(more: Parameters<typeof World.start>[1] = {}): void {
+function useUnits(options: Parameters<typeof World.start>[1] = {}): void {
   beforeAll(async () => {
-    world = await World.start(client(), more);
-    world.write('a.service', '/bin/a');
-    world.write('g.service', '/bin/g', '[X-Fleet]\nGlobal=true\n');
-    await world.run('start ./a.service ./g.service');
-    await world.agent.rest();
+    fixture = await World.start(client(), options);
+    fixture.write('a.service', '/bin/a');
+    fixture.write('g.service', '/bin/g', '[X-Fleet]\nGlobal=true\n');
+    await fixture.run('start ./a.service ./g.service');
+    await fixture.agent.rest();
   });
-  afterAll(() => world.close());
+  afterAll(() => fixture.close());
 }
 
 describe('a fleetd that serves status and logs', () => {
@@ -33,17 +33,17 @@ describe('a fleetd that serves status and logs', () => {
     ['status a g', 0, '● a.service on m1\n\n● g.service on m1\n'],
     ['journal -n 3 a', 0, 'a.service 3\n'],
   ])('runs %s without ssh', async (line, code, stdout) => {
-    expect(await world.run(line)).toEqual({ code, stdout, stderr: '', programs: [] });
+    expect(await fixture.run(line)).toEqual({ code, stdout, stderr: '', programs: [] });
   });
 
   it('uses ssh for other journalctl output formats', async () => {
-    expect((await world.run('journal -o json a')).programs).toHaveLength(1);
+    expect((await fixture.run('journal -o json a')).programs).toHaveLength(1);
   });
 
   it('exits from status with the same code as systemctl', async () => {
-    await world.run('stop a');
+    await fixture.run('stop a');
 
-    expect((await world.run('status a')).code).toBe(3);
+    expect((await fixture.run('status a')).code).toBe(3);
   });
 });
 
@@ -53,10 +53,10 @@ describe('a process node', () => {
   it.each(['status a', 'ssh a'])(
     'does not run ssh for %s, because there is no sshd',
     async (line) => {
-      const ran = await world.run(line, { environment: { CORRAL_DIAL: '9.1' } });
+      const result = await fixture.run(line, { environment: { CORRAL_DIAL: '9.1' } });
 
-      expect(ran).toMatchObject({ code: 1, programs: [] });
-      expect(ran.stderr).toMatch(/^process nodes have no sshd, .+ corral exec\n$/);
+      expect(result).toMatchObject({ code: 1, programs: [] });
+      expect(result.stderr).toMatch(/^process nodes have no sshd, .+ corral exec\n$/);
     },
   );
 });
@@ -78,11 +78,11 @@ describe('a fleetd that serves no status or logs', () => {
       'ssh -o ConnectTimeout=10 -o UserKnownHostsFile=k -o StrictHostKeyChecking=no -l core -- 10.0.0.3',
     ],
   ])('runs ssh for %s', async (line, program) => {
-    expect((await world.run(line)).programs).toEqual([program]);
+    expect((await fixture.run(line)).programs).toEqual([program]);
   });
 
   it('queries systemd directly on the local machine', async () => {
-    const { programs } = await world.run('status a', { machineId: () => 'm1' });
+    const { programs } = await fixture.run('status a', { machineId: () => 'm1' });
 
     expect(programs).toEqual(['systemctl status -l a.service']);
   });
@@ -92,13 +92,13 @@ describe('a fleetd that serves no status or logs', () => {
     ['ssh -m x', 'machine does not exist'],
     ['ssh -m m -u a', 'both machine and unit flags provided'],
     ['ssh m', 'found more than one machine'],
-  ])('fails when %s does not identify one machine', async (line, why) => {
-    await world.cluster.addMachine('m2');
+  ])('fails when %s does not identify one machine', async (line, reason) => {
+    await fixture.cluster.addMachine('m2');
 
-    const ran = await world.run(line);
+    const result = await fixture.run(line);
 
-    expect([ran.code, ran.programs]).toEqual([1, []]);
-    expect(ran.stderr).toContain(why);
+    expect([result.code, result.programs]).toEqual([1, []]);
+    expect(result.stderr).toContain(reason);
   });
 });
 
@@ -110,23 +110,23 @@ describe('a caller that provides its own way to run commands on machines', () =>
     ['journal -o cat a', 'm1: journalctl --unit a.service --no-pager -n 10 --output cat'],
     ['ssh a ls -l', 'm1, shell: ls -l'],
     ['ssh m1', 'm1, shell: '],
-  ])('runs %s without ssh', async (line, wanted) => {
-    const asked: string[] = [];
+  ])('runs %s without ssh', async (line, expected) => {
+    const calls: string[] = [];
     const reach: Reach = {
-      run: (machine, words) => Promise.resolve(6 + asked.push(`${machine}: ${words.join(' ')}`)),
-      shell: (machine, text) => Promise.resolve(6 + asked.push(`${machine}, shell: ${text}`)),
+      run: (machine, argv) => Promise.resolve(6 + calls.push(`${machine}: ${argv.join(' ')}`)),
+      shell: (machine, text) => Promise.resolve(6 + calls.push(`${machine}, shell: ${text}`)),
     };
 
-    const { code, programs } = await world.run(line, { reach, machineId: () => 'm1' });
+    const { code, programs } = await fixture.run(line, { reach, machineId: () => 'm1' });
 
-    expect([code, programs, asked]).toEqual([7, [], [wanted]]);
+    expect([code, programs, calls]).toEqual([7, [], [expected]]);
   });
 
   it("rejects fd-forward, which would open a socket on the caller's machine", async () => {
     const reach: Reach = { run: () => Promise.resolve(0), shell: () => Promise.resolve(0) };
 
-    const ran = await world.run(`fd-forward ${world.api.socket}`, { reach });
+    const result = await fixture.run(`fd-forward ${fixture.api.socket}`, { reach });
 
-    expect(ran).toMatchObject({ code: 1, stderr: 'fd-forward works only on a fleet machine\n' });
+    expect(result).toMatchObject({ code: 1, stderr: 'fd-forward works only on a fleet machine\n' });
   });
 });

@@ -7,7 +7,7 @@ import { fleetctl } from '../support/fleetctl.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
-const units = join(import.meta.dirname, 'units');
+const unitsDir = join(import.meta.dirname, 'units');
 const recorded = readFileSync(join(import.meta.dirname, 'recorded.txt'), 'utf8')
   .split('\n$ fleetctl ')
   .slice(1)
@@ -27,32 +27,32 @@ const recorded = readFileSync(join(import.meta.dirname, 'recorded.txt'), 'utf8')
  * Turns an argument that names a test unit file into its path, because fleetctl resolves files
  * relative to its working directory.
  */
-function inFolder(word: string): string {
-  return /^(a|g|w@\d|z)(\.service)?$/.test(word) ? join(units, word) : word;
+function resolveUnitPath(arg: string): string {
+  return /^(a|g|w@\d|z)(\.service)?$/.test(arg) ? join(unitsDir, arg) : arg;
 }
 
 describe.each(['API', 'etcd'])('with --driver=%s', (driver) => {
-  let world: World;
-  let reach: readonly string[];
+  let fixture: World;
+  let connectionFlags: readonly string[];
 
   beforeAll(async () => {
     const metadata = new Map([
       ['region', 'eu'],
       ['disk', 'ssd'],
     ]);
-    world = await World.start(client(), { id: '1b7d4928aaaabbbbccccddddeeeeffff', metadata });
-    const { cluster, api } = world;
+    fixture = await World.start(client(), { id: '1b7d4928aaaabbbbccccddddeeeeffff', metadata });
+    const { cluster, api } = fixture;
     await cluster.addMachine('9999', { publicIp: '', metadata: new Map() });
     const etcd = [client().endpoints[0] ?? '', '--etcd-key-prefix', cluster.prefix];
     const endpoint = driver === 'API' ? [`unix://${api.socket}`] : etcd;
-    reach = ['--driver', driver, '--endpoint', ...endpoint];
+    connectionFlags = ['--driver', driver, '--endpoint', ...endpoint];
   });
-  afterAll(() => world.close());
+  afterAll(() => fixture.close());
 
   it.each(recorded)('$command', async ({ command, stdout, stderr, code }) => {
-    await world.agent.rest();
-    const ran = await fleetctl([...reach, ...command.split(' ').map(inFolder)]);
+    await fixture.agent.rest();
+    const result = await fleetctl([...connectionFlags, ...command.split(' ').map(resolveUnitPath)]);
 
-    expect(ran).toEqual({ stdout, stderr, code, programs: [] });
+    expect(result).toEqual({ stdout, stderr, code, programs: [] });
   });
 });

@@ -7,21 +7,21 @@ import { useStore } from '../support/store.js';
 
 const client = useStore();
 const globalUnit = '[X-Fleet]\nGlobal=true\n';
-let world: World;
+let fixture: World;
 
 beforeEach(async () => {
-  world = await World.start(client());
-  world.write('a.service', '/bin/a');
+  fixture = await World.start(client());
+  fixture.write('a.service', '/bin/a');
 });
-afterEach(() => world.close());
+afterEach(() => fixture.close());
 
 describe('start', () => {
   it('waits while a unit is activating, and reports that after a few seconds', async () => {
-    const { outcomes } = world.agent;
+    const { outcomes } = fixture.agent;
     outcomes.set('a.service', { activeState: 'activating', subState: 'start-pre' });
     const stderr: string[] = [];
 
-    const ran = await world.run('start ./a.service', {
+    const result = await fixture.run('start ./a.service', {
       clock: fastClock,
       stderr: (text) => {
         stderr.push(text);
@@ -29,37 +29,37 @@ describe('start', () => {
       },
     });
 
-    expect(ran.code).toBe(0);
+    expect(result.code).toBe(0);
     expect(stderr).toContain(
       'Waiting for unit a.service, which is activating (start-pre) on m1.../10.0.0.3\n',
     );
   });
 
   it('reports why a unit has no machine, as explain does', async () => {
-    world.agent.unplaced.add('a.service');
-    world.write('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
+    fixture.agent.unplaced.add('a.service');
+    fixture.write('a.service', '/bin/a', '[X-Fleet]\nMachineMetadata=region=us\n');
 
     const line = 'start --block-attempts 1 ./a.service';
-    const ran = await world.run(line, { clock: fastClock });
+    const result = await fixture.run(line, { clock: fastClock });
 
-    const why = /no machine can run it\. m1: .*region/;
-    expect(ran.code).toBe(1);
-    expect(ran.stderr).toMatch(why);
-    const explained = await world.run('explain a');
-    expect(explained.stdout).toMatch(why);
+    const reasonPattern = /no machine can run it\. m1: .*region/;
+    expect(result.code).toBe(1);
+    expect(result.stderr).toMatch(reasonPattern);
+    const explained = await fixture.run('explain a');
+    expect(explained.stdout).toMatch(reasonPattern);
     expect(explained.stdout).toContain('\n  m1.../10.0.0.3: ');
-    const registry = `--driver etcd --etcd-key-prefix ${world.cluster.prefix} explain a`;
+    const registry = `--driver etcd --etcd-key-prefix ${fixture.cluster.prefix} explain a`;
     const endpoint = `--endpoint ${client().endpoints[0] ?? ''}`;
-    expect(await world.run(`${endpoint} ${registry}`)).toEqual(explained);
-    expect((await world.run('explain b')).stderr).toBe('Unit b.service not found\n');
+    expect(await fixture.run(`${endpoint} ${registry}`)).toEqual(explained);
+    expect((await fixture.run('explain b')).stderr).toBe('Unit b.service not found\n');
   });
 
   it('fails when the unit fails', async () => {
-    world.agent.outcomes.set('a.service', { activeState: 'failed', subState: 'failed' });
+    fixture.agent.outcomes.set('a.service', { activeState: 'failed', subState: 'failed' });
 
-    const ran = await world.run('start ./a.service');
+    const result = await fixture.run('start ./a.service');
 
-    expect(ran).toMatchObject({
+    expect(result).toMatchObject({
       code: 1,
       stdout: 'Unit a.service inactive\nUnit a.service launched on m1.../10.0.0.3\n',
       stderr:
@@ -68,119 +68,124 @@ describe('start', () => {
   });
 
   it('starts a launched unit again after it has failed', async () => {
-    const { agent } = world;
+    const { agent } = fixture;
     agent.outcomes.set('a.service', { activeState: 'failed', subState: 'failed' });
-    await world.run('start ./a.service');
+    await fixture.run('start ./a.service');
 
-    expect((await world.run('start a')).code).toBe(0);
+    expect((await fixture.run('start a')).code).toBe(0);
     expect(agent.deeds).toEqual(['start a.service', 'stop a.service', 'start a.service']);
   });
 
   it('counts an exited unit as a success only if it is a oneshot unit', async () => {
-    const ended = { activeState: 'inactive', subState: 'dead' };
-    world.write('once.service', '/bin/a', 'Type=oneshot\n');
-    world.agent.outcomes.set('once.service', ended).set('a.service', ended);
+    const exited = { activeState: 'inactive', subState: 'dead' };
+    fixture.write('once.service', '/bin/a', 'Type=oneshot\n');
+    fixture.agent.outcomes.set('once.service', exited).set('a.service', exited);
 
     const clock = fastClock;
-    expect((await world.run('start ./once.service', { clock })).code).toBe(0);
-    const { stderr } = await world.run('start ./a.service', { clock });
+    expect((await fixture.run('start ./once.service', { clock })).code).toBe(0);
+    const { stderr } = await fixture.run('start ./a.service', { clock });
     expect(stderr).toContain('Unit a.service is inactive (dead)');
   });
 
   it('does not wait with --no-block', async () => {
-    world.agent.unplaced.add('a.service');
+    fixture.agent.unplaced.add('a.service');
 
-    const ran = await world.run('start --no-block ./a.service');
+    const result = await fixture.run('start --no-block ./a.service');
 
-    expect(ran.stdout).toBe('Unit a.service inactive\nTriggered unit a.service start\n');
+    expect(result.stdout).toBe('Unit a.service inactive\nTriggered unit a.service start\n');
   });
 
   it('exits with 130 when interrupted', async () => {
-    world.agent.unplaced.add('a.service');
+    fixture.agent.unplaced.add('a.service');
     const interrupt = new AbortController();
     const stderr = (): void => interrupt.abort();
 
     const io = { clock: fastClock, signal: interrupt.signal, stderr };
-    const ran = await world.run('start ./a.service', io);
+    const result = await fixture.run('start ./a.service', io);
 
-    expect(ran.code).toBe(130);
+    expect(result.code).toBe(130);
   });
 });
 
 describe('restart', () => {
   it('stops and starts the units one at a time', async () => {
-    world.write('b.service', '/bin/b');
-    await world.run('start ./a.service ./b.service');
-    world.agent.deeds.length = 0;
+    fixture.write('b.service', '/bin/b');
+    await fixture.run('start ./a.service ./b.service');
+    fixture.agent.deeds.length = 0;
 
-    const ran = await world.run('restart a b');
+    const result = await fixture.run('restart a b');
 
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    const deeds = ['stop a.service', 'start a.service', 'stop b.service', 'start b.service'];
-    expect(world.agent.deeds).toEqual(deeds);
+    expect([result.code, result.stderr]).toEqual([0, '']);
+    const expectedActions = [
+      'stop a.service',
+      'start a.service',
+      'stop b.service',
+      'start b.service',
+    ];
+    expect(fixture.agent.deeds).toEqual(expectedActions);
   });
 
   it('leaves the unit launched when interrupted', async () => {
-    await world.run('start ./a.service');
-    await world.agent.stop();
+    await fixture.run('start ./a.service');
+    await fixture.agent.stop();
     const interrupt = new AbortController();
     fastClock.setTimer(1_000, () => interrupt.abort());
 
-    const ran = await world.run('restart a', { signal: interrupt.signal });
+    const result = await fixture.run('restart a', { signal: interrupt.signal });
 
-    expect(ran.code).toBe(130);
-    const { jobs } = await world.cluster.registry.snapshot();
+    expect(result.code).toBe(130);
+    const { jobs } = await fixture.cluster.registry.snapshot();
     expect(jobs.get('a.service')?.targetState).toBe('launched');
   });
 
   it('requests a restart on all machines of a global unit', async () => {
-    world.write('g.service', '/bin/g', globalUnit);
-    await world.run('start ./g.service');
+    fixture.write('g.service', '/bin/g', globalUnit);
+    await fixture.run('start ./g.service');
 
-    const ran = await world.run('restart g');
+    const result = await fixture.run('restart g');
 
-    expect([ran.code, ran.stdout]).toEqual([0, 'Triggered global unit g.service restart\n']);
-    const { jobs } = await world.cluster.registry.snapshot();
+    expect([result.code, result.stdout]).toEqual([0, 'Triggered global unit g.service restart\n']);
+    const { jobs } = await fixture.cluster.registry.snapshot();
     expect(jobs.get('g.service')?.startRequest?.command).toBe('restart');
   });
 
   it('skips an inactive unit', async () => {
-    await world.run('submit ./a.service');
+    await fixture.run('submit ./a.service');
 
-    const ran = await world.run('restart a');
+    const result = await fixture.run('restart a');
 
-    expect(ran.stderr).toBe('Unable to restart unit a.service in state inactive\n');
-    expect(ran.code).toBe(0);
+    expect(result.stderr).toBe('Unable to restart unit a.service in state inactive\n');
+    expect(result.code).toBe(0);
   });
 
   it('fails for an unknown unit, and restarts none of the others', async () => {
-    await world.run('start ./a.service');
+    await fixture.run('start ./a.service');
 
-    const ran = await world.run('restart a typo');
+    const result = await fixture.run('restart a typo');
 
-    expect(ran.stderr).toBe('unable to find Unit(typo.service) in Registry or on filesystem\n');
-    expect(ran.code).toBe(1);
-    expect(world.agent.deeds).toEqual(['start a.service']);
+    expect(result.stderr).toBe('unable to find Unit(typo.service) in Registry or on filesystem\n');
+    expect(result.code).toBe(1);
+    expect(fixture.agent.deeds).toEqual(['start a.service']);
   });
 });
 
 describe('stop', () => {
   it('fails for an inactive unit, but stops the others', async () => {
-    world.write('b.service', '/bin/b');
-    await world.run('submit ./a.service');
-    await world.run('start ./b.service');
+    fixture.write('b.service', '/bin/b');
+    await fixture.run('submit ./a.service');
+    await fixture.run('start ./b.service');
 
-    const ran = await world.run('stop a b');
+    const result = await fixture.run('stop a b');
 
-    expect(ran.stderr).toBe('Unable to stop unit a.service in state inactive\n');
-    expect(ran.code).toBe(1);
-    expect(await world.targetOf('b.service')).toBe('loaded');
+    expect(result.stderr).toBe('Unable to stop unit a.service in state inactive\n');
+    expect(result.code).toBe(1);
+    expect(await fixture.targetOf('b.service')).toBe('loaded');
   });
 });
 
 it('stops a unit that is still waiting for a machine', async () => {
-  world.agent.unplaced.add('a.service');
-  await world.run('start --no-block ./a.service');
+  fixture.agent.unplaced.add('a.service');
+  await fixture.run('start --no-block ./a.service');
 
-  expect((await world.run('stop a')).code).toBe(0);
+  expect((await fixture.run('stop a')).code).toBe(0);
 });

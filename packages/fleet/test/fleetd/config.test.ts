@@ -5,24 +5,27 @@ import { readConfig } from '../../src/fleetd/config.js';
 import type { FleetdConfig } from '../../src/fleetd/config.js';
 import { newFolder } from '../support/folder.js';
 
-let folder: string;
+let dir: string;
 let file: string;
 
 beforeEach(() => {
-  folder = newFolder();
-  file = join(folder, 'fleet.conf');
+  dir = newFolder();
+  file = join(dir, 'fleet.conf');
 });
 
-function configOf(text: string, environment: Readonly<Record<string, string>> = {}): FleetdConfig {
+function loadConfig(
+  text: string,
+  environment: Readonly<Record<string, string>> = {},
+): FleetdConfig {
   writeFileSync(file, text);
-  const read = readConfig(['--config', file], environment);
-  if (read.kind === 'exit') throw new Error(read.stderr);
-  return read.config;
+  const result = readConfig(['--config', file], environment);
+  if (result.kind === 'exit') throw new Error(result.stderr);
+  return result.config;
 }
 
 describe('fleetd settings', () => {
   it("uses fleet's defaults", () => {
-    expect(configOf('')).toMatchObject({
+    expect(loadConfig('')).toMatchObject({
       isVerbose: false,
       etcd: { endpoints: ['http://127.0.0.1:2379', 'http://127.0.0.1:4001'], username: undefined },
       keyPrefix: '/_coreos.com/fleet/',
@@ -44,25 +47,25 @@ describe('fleetd settings', () => {
   it('parses the listen addresses and the reports port', () => {
     const text = 'listen=unix:///run/fleet.sock, http://127.0.0.1:49153\nreports_port=4002\n';
 
-    expect(configOf(text)).toMatchObject({
+    expect(loadConfig(text)).toMatchObject({
       listen: [{ path: '/run/fleet.sock' }, { host: '127.0.0.1', port: 49_153 }],
       reportsPort: 4002,
     });
-    expect(() => configOf('listen=/run/fleet.sock')).toThrow('Use unix:///PATH');
-    expect(() => configOf('reports_port=70000')).toThrow('70000 is not a port');
+    expect(() => loadConfig('listen=/run/fleet.sock')).toThrow('Use unix:///PATH');
+    expect(() => loadConfig('reports_port=70000')).toThrow('70000 is not a port');
   });
 
   it('applies default_metadata to the keys that the user has not set', () => {
     const text = 'default_metadata=role=worker\n';
 
-    expect(configOf(text).metadata).toEqual(new Map([['role', 'worker']]));
-    expect(configOf(text, { FLEET_METADATA: 'disk=ssd' }).metadata).toEqual(
+    expect(loadConfig(text).metadata).toEqual(new Map([['role', 'worker']]));
+    expect(loadConfig(text, { FLEET_METADATA: 'disk=ssd' }).metadata).toEqual(
       new Map([
         ['role', 'worker'],
         ['disk', 'ssd'],
       ]),
     );
-    expect(configOf(text, { FLEET_METADATA: 'role=db' }).metadata).toEqual(
+    expect(loadConfig(text, { FLEET_METADATA: 'role=db' }).metadata).toEqual(
       new Map([['role', 'db']]),
     );
   });
@@ -81,7 +84,7 @@ describe('fleetd settings', () => {
       verbosity=0
     `;
 
-    expect(configOf(text, { FLEET_PUBLIC_IP: '10.0.0.4', FLEET_METADATA: '' })).toMatchObject({
+    expect(loadConfig(text, { FLEET_PUBLIC_IP: '10.0.0.4', FLEET_METADATA: '' })).toMatchObject({
       isVerbose: true,
       etcd: { endpoints: ['http://10.0.0.1:2379', 'http://10.0.0.2:2379'] },
       publicIp: '10.0.0.4',
@@ -95,7 +98,7 @@ describe('fleetd settings', () => {
   });
 
   it('ignores removed and unknown settings with a notice', () => {
-    const { notices } = configOf('verify_units=true\nagent_tll=30s\nunits_directory=/x\n', {
+    const { notices } = loadConfig('verify_units=true\nagent_tll=30s\nunits_directory=/x\n', {
       FLEET_AUTHORIZED_KEYS_FILE: '/keys',
       FLEET_ENABLE_GRPC: 'true',
     });
@@ -122,11 +125,11 @@ describe('fleetd settings', () => {
       'true',
       'only the system instance of systemd is supported. Remove this setting',
     ],
-  ])('rejects %s=%s', (name, value, why) => {
-    expect(() => configOf('', { [name]: value })).toThrow(
+  ])('rejects %s=%s', (name, value, message) => {
+    expect(() => loadConfig('', { [name]: value })).toThrow(
       expect.objectContaining({
         code: 'E_FLEETD_CONFIG',
-        message: expect.stringContaining(`${name}: ${why}`) as string,
+        message: expect.stringContaining(`${name}: ${message}`) as string,
       }) as Error,
     );
   });
@@ -139,16 +142,16 @@ describe('the fleetd command line', () => {
     [['list-units'], 1, 'Did you mean to invoke fleetctl instead?'],
     [['--nonsense'], 2, 'flag provided but not defined: -nonsense'],
     [['--help'], 0, 'Usage of fleetd:'],
-  ])('handles %j with exit code %i', (words, code, text) => {
-    const read = readConfig(words, {});
+  ])('handles %j with exit code %i', (args, code, text) => {
+    const result = readConfig(args, {});
 
-    expect(read).toMatchObject({ kind: 'exit', code });
-    expect(read.kind === 'exit' && read.stdout + read.stderr).toContain(text);
+    expect(result).toMatchObject({ kind: 'exit', code });
+    expect(result.kind === 'exit' && result.stdout + result.stderr).toContain(text);
   });
 
   it.each([['missing'], ['.']])('rejects a config path that is not a readable file: %s', (name) => {
-    expect(() => readConfig(['--config', join(folder, name)], {})).toThrow(
-      `cannot read the configuration ${join(folder, name)}`,
+    expect(() => readConfig(['--config', join(dir, name)], {})).toThrow(
+      `cannot read the configuration ${join(dir, name)}`,
     );
   });
 });

@@ -10,10 +10,10 @@ import { parseUnitText } from '../../src/model/unit-text.js';
 import { useStore } from '../support/store.js';
 
 const client = useStore();
-const running: Fleetd[] = [];
+const daemons: Fleetd[] = [];
 
 afterEach(async () => {
-  await Promise.all(running.splice(0).map((daemon) => daemon.abandon()));
+  await Promise.all(daemons.splice(0).map((daemon) => daemon.abandon()));
 });
 
 const config = {
@@ -28,14 +28,14 @@ const config = {
   movesInMinority: false,
 };
 
-function start(
+function startDaemon(
   id: number,
-  more: Pick<EtcdClientOptions, 'onRequest'> & {
+  options: Pick<EtcdClientOptions, 'onRequest'> & {
     readonly keyPrefix: string;
     readonly clock: ManualClock;
   },
 ): { readonly daemon: Fleetd; readonly units: FakeUnits } {
-  const { keyPrefix, clock, onRequest = () => undefined } = more;
+  const { keyPrefix, clock, onRequest = () => undefined } = options;
   const units = new FakeUnits();
   const daemon = new Fleetd({
     config: { ...config, keyPrefix },
@@ -47,11 +47,11 @@ function start(
     clock,
     logger: silentLogger,
   });
-  running.push(daemon);
+  daemons.push(daemon);
   return { daemon, units };
 }
 
-const activeIn = async (units: FakeUnits): Promise<number> =>
+const countActive = async (units: FakeUnits): Promise<number> =>
   (await units.states()).filter(({ activeState }) => activeState === 'active').length;
 
 it('spreads 100 units over five machines, which then send under 20 requests per second to the store', async () => {
@@ -61,7 +61,7 @@ it('spreads 100 units over five machines, which then send under 20 requests per 
   const options = parseUnitText('[Service]\nExecStart=/bin/sleep 60\n');
   let requests = 0;
   const onRequest = (): void => void (requests += 1);
-  const machines = [1, 2, 3, 4, 5].map((id) => start(id, { keyPrefix, clock, onRequest }));
+  const machines = [1, 2, 3, 4, 5].map((id) => startDaemon(id, { keyPrefix, clock, onRequest }));
   await vi.waitFor(
     async () => {
       await clock.advance(100);
@@ -82,18 +82,18 @@ it('spreads 100 units over five machines, which then send under 20 requests per 
     },
     { timeout: 20_000 },
   );
-  const active = await Promise.all(machines.map(({ units }) => activeIn(units)));
-  const pass = async (seconds: number): Promise<void> => {
-    for (let at = 0; at < seconds; at += 1) {
+  const active = await Promise.all(machines.map(({ units }) => countActive(units)));
+  const advanceSeconds = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
       await clock.advance(1_000);
       // These reads complete after the requests that this second has triggered.
       await client().keys.get('', { quorum: true });
       await client().keys.get('', { quorum: true });
     }
   };
-  await pass(15);
+  await advanceSeconds(15);
   requests = 0;
-  await pass(45);
+  await advanceSeconds(45);
 
   expect(active).toEqual([20, 20, 20, 20, 20]);
   expect(requests / 45).toBeLessThan(20);

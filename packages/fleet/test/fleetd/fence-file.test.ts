@@ -5,39 +5,39 @@ import { beforeEach, expect, it } from 'vitest';
 import { FenceFile } from '../../src/fleetd/fence-file.js';
 import { newFolder } from '../support/folder.js';
 
-let folder: string;
+let dir: string;
 let uptimeMs: number;
 let log: RecordingLog;
 
 beforeEach(() => {
-  folder = newFolder();
+  dir = newFolder();
   uptimeMs = 100_000;
   log = new RecordingLog();
 });
 
-const open = (path = 'run/fence'): FenceFile =>
-  new FenceFile({ path: join(folder, path), uptimeMs: () => uptimeMs, logger: log });
+const openFenceFile = (path = 'run/fence'): FenceFile =>
+  new FenceFile({ path: join(dir, path), uptimeMs: () => uptimeMs, logger: log });
 
 it('lets the next daemon continue the countdown', () => {
-  expect(open().ageMs()).toBeUndefined();
-  open().keep(2_000);
+  expect(openFenceFile().ageMs()).toBeUndefined();
+  openFenceFile().keep(2_000);
   uptimeMs += 5_000;
 
-  expect(open().ageMs()).toBe(7_000);
+  expect(openFenceFile().ageMs()).toBe(7_000);
 });
 
 it('ignores a time from an earlier boot, and invalid contents', () => {
-  open().keep(0);
+  openFenceFile().keep(0);
   uptimeMs = 50;
-  expect(open().ageMs()).toBeUndefined();
+  expect(openFenceFile().ageMs()).toBeUndefined();
 
-  writeFileSync(join(folder, 'run/fence'), 'x');
-  expect(open().ageMs()).toBeUndefined();
+  writeFileSync(join(dir, 'run/fence'), 'x');
+  expect(openFenceFile().ageMs()).toBeUndefined();
 });
 
 it('logs a write failure only once', () => {
-  writeFileSync(join(folder, 'file'), '');
-  const fence = open('file/fence');
+  writeFileSync(join(dir, 'file'), '');
+  const fence = openFenceFile('file/fence');
 
   fence.keep(0);
   fence.keep(0);

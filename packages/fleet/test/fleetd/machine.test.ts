@@ -16,12 +16,12 @@ describe('readMachineId', () => {
   it.each([
     ['', 'is empty'],
     ['a/b', 'contains "a/b"'],
-  ])('rejects %j', (text, why) => {
+  ])('rejects %j', (text, message) => {
     const file = join(newFolder(), 'id');
     writeFileSync(file, text);
 
     expect(() => readMachineId(file)).toThrow(
-      `unable to determine local machine ID: ${file} ${why}`,
+      `unable to determine local machine ID: ${file} ${message}`,
     );
   });
 
@@ -33,23 +33,30 @@ describe('readMachineId', () => {
 });
 
 describe('localAddress', () => {
-  const at = (address: string, more: Partial<NetworkInterfaceInfo> = {}): NetworkInterfaceInfo =>
-    ({ address, family: 'IPv4', internal: false, ...more }) as NetworkInterfaceInfo;
+  const interfaceInfo = (
+    address: string,
+    overrides: Partial<NetworkInterfaceInfo> = {},
+  ): NetworkInterfaceInfo =>
+    ({ address, family: 'IPv4', internal: false, ...overrides }) as NetworkInterfaceInfo;
   const interfaces = {
-    lo: [at('127.0.0.1', { internal: true })],
-    docker0: [at('172.17.0.1')],
-    eth1: [at('fe80::1', { family: 'IPv6' }), at('169.254.0.1'), at('10.0.0.5')],
+    lo: [interfaceInfo('127.0.0.1', { internal: true })],
+    docker0: [interfaceInfo('172.17.0.1')],
+    eth1: [
+      interfaceInfo('fe80::1', { family: 'IPv6' }),
+      interfaceInfo('169.254.0.1'),
+      interfaceInfo('10.0.0.5'),
+    ],
   };
-  const head = 'Iface\tDestination\tGateway\n';
+  const header = 'Iface\tDestination\tGateway\n';
 
   it('uses the interface with the default route', () => {
-    const routes = `${head}docker0\t000011AC\t00000000\neth1\t00000000\t0100000A\n`;
+    const routes = `${header}docker0\t000011AC\t00000000\neth1\t00000000\t0100000A\n`;
 
     expect(localAddress(routes, interfaces)).toBe('10.0.0.5');
   });
 
   it('falls back to any external address without a default route', () => {
-    expect(localAddress(head, interfaces)).toBe('172.17.0.1');
-    expect(localAddress(head, { lo: interfaces.lo })).toBe('');
+    expect(localAddress(header, interfaces)).toBe('172.17.0.1');
+    expect(localAddress(header, { lo: interfaces.lo })).toBe('');
   });
 });

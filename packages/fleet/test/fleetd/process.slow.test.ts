@@ -14,20 +14,20 @@ import { useStore } from '../support/store.js';
 
 const client = useStore();
 const program = join(import.meta.dirname, '../../bin/fleetd.js');
-const timeout = { timeout: 20_000 };
+const waitOptions = { timeout: 20_000 };
 
-let folder: string;
+let dir: string;
 let child: ChildProcess;
 let stdout = '';
 
 beforeEach(() => {
-  folder = newFolder();
+  dir = newFolder();
   for (const name of ['systemctl', 'sh', 'rm']) {
-    const text = `#!/bin/sh\necho "${name} $*" >>${folder}/calls\n`;
-    writeFileSync(join(folder, name), text, { mode: 0o755 });
+    const text = `#!/bin/sh\necho "${name} $*" >>${dir}/calls\n`;
+    writeFileSync(join(dir, name), text, { mode: 0o755 });
   }
-  writeFileSync(join(folder, 'machine-id'), 'm1\n');
-  writeFileSync(join(folder, 'fleet.conf'), 'metadata=disk=ssd\npublic_ip=10.0.0.1\n');
+  writeFileSync(join(dir, 'machine-id'), 'm1\n');
+  writeFileSync(join(dir, 'fleet.conf'), 'metadata=disk=ssd\npublic_ip=10.0.0.1\n');
 });
 
 afterEach(async () => {
@@ -36,12 +36,12 @@ afterEach(async () => {
   await exited;
 });
 
-function start(): void {
-  child = spawn(process.execPath, [program, '--config', join(folder, 'fleet.conf')], {
+function startFleetd(): void {
+  child = spawn(process.execPath, [program, '--config', join(dir, 'fleet.conf')], {
     env: {
-      PATH: folder,
+      PATH: dir,
       FLEET_ETCD_SERVERS: client().endpoints.join(','),
-      FLEET_MACHINE_ID_FILE: join(folder, 'machine-id'),
+      FLEET_MACHINE_ID_FILE: join(dir, 'machine-id'),
     },
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -49,16 +49,16 @@ function start(): void {
 }
 
 it('serves the API and metrics on the configured socket', async () => {
-  const socket = join(folder, 'fleet.sock');
-  appendFileSync(join(folder, 'fleet.conf'), `listen=unix://${socket}\n`);
-  start();
-  const read = async (path: string): Promise<string> =>
+  const socket = join(dir, 'fleet.sock');
+  appendFileSync(join(dir, 'fleet.conf'), `listen=unix://${socket}\n`);
+  startFleetd();
+  const get = async (path: string): Promise<string> =>
     (await ask('http://fleetd', { socketPath: socket, path })).body;
   await vi.waitFor(async () => {
-    expect(await read('/fleet/v1/machines')).toContain('"primaryIP":"10.0.0.1"');
-  }, timeout);
+    expect(await get('/fleet/v1/machines')).toContain('"primaryIP":"10.0.0.1"');
+  }, waitOptions);
 
-  const metrics = await read('/metrics');
+  const metrics = await get('/metrics');
   const exited = once(child, 'exit');
   child.kill('SIGTERM');
   await exited;
@@ -70,25 +70,25 @@ it('serves the API and metrics on the configured socket', async () => {
 
 it('registers its machine, reloads on SIGHUP, dumps its state on SIGUSR1 and deregisters on SIGTERM', async () => {
   const registry = new Registry({ etcd: client(), logger: silentLogger });
-  const machine = async (): Promise<Machine | undefined> =>
+  const readMachine = async (): Promise<Machine | undefined> =>
     (await registry.assignments()).machines.get('m1');
-  start();
+  startFleetd();
   await vi.waitFor(async () => {
-    expect((await machine())?.metadata).toEqual(new Map([['disk', 'ssd']]));
-  }, timeout);
+    expect((await readMachine())?.metadata).toEqual(new Map([['disk', 'ssd']]));
+  }, waitOptions);
 
-  writeFileSync(join(folder, 'fleet.conf'), 'metadata=disk=hdd\npublic_ip=10.0.0.1\n');
+  writeFileSync(join(dir, 'fleet.conf'), 'metadata=disk=hdd\npublic_ip=10.0.0.1\n');
   child.kill('SIGHUP');
   await vi.waitFor(async () => {
-    expect((await machine())?.metadata).toEqual(new Map([['disk', 'hdd']]));
-  }, timeout);
+    expect((await readMachine())?.metadata).toEqual(new Map([['disk', 'hdd']]));
+  }, waitOptions);
   child.kill('SIGUSR1');
-  await vi.waitFor(() => expect(stdout).toContain('\n'), timeout);
+  await vi.waitFor(() => expect(stdout).toContain('\n'), waitOptions);
   const exited = once(child, 'exit');
   child.kill('SIGTERM');
 
   expect(await exited).toEqual([0, null]);
   expect(JSON.parse(stdout)).toMatchObject({ Agent: { machineId: 'm1' }, UnitStateGenerator: [] });
-  expect(await machine()).toBeUndefined();
-  expect(readFileSync(join(folder, 'calls'), 'utf8')).toContain('systemctl --all');
+  expect(await readMachine()).toBeUndefined();
+  expect(readFileSync(join(dir, 'calls'), 'utf8')).toContain('systemctl --all');
 });

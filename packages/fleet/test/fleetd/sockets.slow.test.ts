@@ -13,17 +13,17 @@ import type { Place } from '../../src/fleetd/sockets.js';
 import { newFolder } from '../support/folder.js';
 
 /** A server that inherits its socket, as if systemd had started it. */
-const heir = `
+const inheritingServerScript = `
   import { inheritedSockets, serve } from '${import.meta.dirname}/../../dist/fleetd/sockets.js';
   const environment = { LISTEN_FDS: '1', LISTEN_PID: String(process.pid) };
   await serve((_, response) => response.end('fleet'), inheritedSockets(environment, process.pid));
   console.log('ready');
 `;
 
-async function start(...places: readonly Place[]): Promise<readonly Server[]> {
-  const started = await serve((_, response) => response.end('fleet'), places);
-  onTestFinished(() => started.forEach((server) => void server.close()));
-  return started;
+async function startServers(...addresses: readonly Place[]): Promise<readonly Server[]> {
+  const servers = await serve((_, response) => response.end('fleet'), addresses);
+  onTestFinished(() => servers.forEach((server) => void server.close()));
+  return servers;
 }
 
 describe('listen addresses', () => {
@@ -34,8 +34,8 @@ describe('listen addresses', () => {
     ['unix://run/fleet.sock', undefined],
     ['127.0.0.1:49153', undefined],
     ['http://127.0.0.1:70000', undefined],
-  ])('parses %s', (text, place) => {
-    expect(readPlace(text)).toEqual(place);
+  ])('parses %s', (text, expected) => {
+    expect(readPlace(text)).toEqual(expected);
   });
 
   it('inherits sockets from systemd only if they are meant for this process', () => {
@@ -51,38 +51,43 @@ describe('serve', () => {
   it('listens on a world-accessible Unix socket and on a TCP port', async () => {
     const path = join(newFolder(), 'new', 'fleet.sock');
 
-    const [, onPort] = await start({ path }, { host: '127.0.0.1', port: 0 });
+    const [, tcpServer] = await startServers({ path }, { host: '127.0.0.1', port: 0 });
 
-    const { port } = onPort!.address() as AddressInfo;
+    const { port } = tcpServer!.address() as AddressInfo;
     expect((await ask('http://fleetd', { socketPath: path })).body).toBe('fleet');
     expect((await ask(`http://127.0.0.1:${port}`)).body).toBe('fleet');
     expect(statSync(path).mode & 0o777).toBe(0o777);
   });
 
   it('listens on an inherited socket', async () => {
-    const open = createServer();
-    await new Promise<void>((resolve) => open.listen(0, '127.0.0.1', resolve));
-    const { port } = open.address() as AddressInfo;
-    const { fd } = (open as unknown as { readonly _handle: { readonly fd: number } })._handle;
-    const child = spawn(process.execPath, ['--input-type=module', '--eval', heir], {
-      stdio: ['ignore', 'pipe', 'inherit', fd],
-    });
+    const parentServer = createServer();
+    await new Promise<void>((resolve) => parentServer.listen(0, '127.0.0.1', resolve));
+    const { port } = parentServer.address() as AddressInfo;
+    const { fd } = (parentServer as unknown as { readonly _handle: { readonly fd: number } })
+      ._handle;
+    const child = spawn(
+      process.execPath,
+      ['--input-type=module', '--eval', inheritingServerScript],
+      {
+        stdio: ['ignore', 'pipe', 'inherit', fd],
+      },
+    );
     onTestFinished(async () => {
       const exited = once(child, 'exit');
       child.kill('SIGKILL');
       await exited;
     });
     await once(child.stdout as Readable, 'data');
-    open.close();
+    parentServer.close();
 
     expect((await ask(`http://127.0.0.1:${port}`)).body).toBe('fleet');
   });
 
   it('rejects a path on which another program is listening', async () => {
     const path = join(newFolder(), 'fleet.sock');
-    await start({ path });
+    await startServers({ path });
 
-    await expect(start({ path })).rejects.toMatchObject({
+    await expect(startServers({ path })).rejects.toMatchObject({
       code: 'E_FLEETD_CONFIG',
       message: `cannot listen on ${path}: another program is listening there`,
     });

@@ -14,11 +14,11 @@ import { useStore } from '../support/store.js';
 
 const client = useStore();
 const { signal } = new AbortController();
-const here = { unit: 'a.service', machineId: 'm1' };
-let folder: string;
+const location = { unit: 'a.service', machineId: 'm1' };
+let dir: string;
 let cluster: TestCluster;
 
-const reportsOf = (machineId: string, port = 0): MachineReports =>
+const createReports = (machineId: string, port = 0): MachineReports =>
   new MachineReports({
     machineId,
     port,
@@ -28,63 +28,65 @@ const reportsOf = (machineId: string, port = 0): MachineReports =>
   });
 
 beforeEach(async () => {
-  folder = newFolder();
+  dir = newFolder();
   const scripts = {
     systemctl: 'echo "systemctl $*"; exit 3',
     // With --follow, runs until it is killed. Writes its pid before its first line.
-    journalctl: `case $* in *--follow) echo $$ >${folder}/pid;; esac
+    journalctl: `case $* in *--follow) echo $$ >${dir}/pid;; esac
       echo "journalctl $*"; case $* in *--follow) exec sleep 60;; esac`,
   };
   for (const [name, script] of Object.entries(scripts)) {
-    writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
-  vi.stubEnv('PATH', `${folder}:${process.env['PATH'] ?? ''}`);
+  vi.stubEnv('PATH', `${dir}:${process.env['PATH'] ?? ''}`);
   cluster = new TestCluster(client());
   await cluster.run('a.service', 'm1');
 });
 afterEach(() => void vi.unstubAllEnvs());
 
 /** Returns the reports client of a second machine, which queries the unit's machine. */
-async function fromAfar(): Promise<MachineReports> {
+async function connectRemotely(): Promise<MachineReports> {
   const { registry } = cluster;
-  const served = { registry, clock: systemClock, logger: silentLogger, version: '1.0.0' };
-  const app = createReportsApi({ ...served, reports: reportsOf('m1') });
+  const apiOptions = { registry, clock: systemClock, logger: silentLogger, version: '1.0.0' };
+  const app = createReportsApi({ ...apiOptions, reports: createReports('m1') });
   await app.listen({ host: '127.0.0.1', port: 0 });
   onTestFinished(() => app.close());
-  return reportsOf('m2', (app.server.address() as AddressInfo).port);
+  return createReports('m2', (app.server.address() as AddressInfo).port);
 }
 
 it.each([
-  ['on the same machine', () => reportsOf('m1')],
-  ['from another machine', fromAfar],
+  ['on the same machine', () => createReports('m1')],
+  ['from another machine', connectRemotely],
 ])("returns a unit's status and log %s", async (_, connect) => {
   const reports = await connect();
 
-  expect(await reports.status(here, signal)).toBe(
+  expect(await reports.status(location, signal)).toBe(
     'systemctl status --full --no-pager -- a.service\n',
   );
-  const log = await reports.log(here, { lines: 3, follow: false, signal });
+  const log = await reports.log(location, { lines: 3, follow: false, signal });
   expect(await text(log!)).toBe(
     'journalctl --unit a.service --no-pager --lines 3 --output short\n',
   );
 });
 
 it('ends a followed log on both machines when the reader aborts', async () => {
-  const reports = await fromAfar();
-  const reading = new AbortController();
-  const log = await reports.log(here, { lines: 1, follow: true, signal: reading.signal });
+  const reports = await connectRemotely();
+  const controller = new AbortController();
+  const log = await reports.log(location, { lines: 1, follow: true, signal: controller.signal });
   const first = await log?.[Symbol.asyncIterator]().next();
   expect(first?.value).toContain('--follow');
-  const pid = Number(readFileSync(join(folder, 'pid'), 'utf8'));
+  const pid = Number(readFileSync(join(dir, 'pid'), 'utf8'));
 
-  reading.abort();
+  controller.abort();
 
   await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), { timeout: 10_000 });
 });
 
 it('returns undefined for a machine that serves no reports', async () => {
-  const reports = reportsOf('m2', await freePort());
+  const reports = createReports('m2', await freePort());
 
-  expect(await reports.status(here, signal)).toBeUndefined();
-  expect(await reportsOf('m2').log(here, { lines: 1, follow: false, signal })).toBeUndefined();
+  expect(await reports.status(location, signal)).toBeUndefined();
+  expect(
+    await createReports('m2').log(location, { lines: 1, follow: false, signal }),
+  ).toBeUndefined();
 });

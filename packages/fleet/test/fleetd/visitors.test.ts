@@ -8,14 +8,14 @@ import { serve } from '../../src/fleetd/sockets.js';
 import { guarded } from '../../src/fleetd/visitors.js';
 import { newFolder } from '../support/folder.js';
 
-const machine = {
+const nameSources = {
   hostname: 'core-01',
   addresses: ['10.0.0.5', '127.0.0.1'],
   hosts: '127.0.0.1 localhost\n10.0.0.5 api.example.org # ours\n10.0.0.6 other.example.org\n',
   resolver: 'search example.com\nnameserver 10.0.0.1\n',
 };
 
-async function start(): Promise<{ readonly url: string; readonly handled: string[] }> {
+async function startGuardedServer(): Promise<{ readonly url: string; readonly handled: string[] }> {
   const handled: string[] = [];
   const server = createServer(
     guarded(
@@ -23,7 +23,7 @@ async function start(): Promise<{ readonly url: string; readonly handled: string
         handled.push(request.method ?? '');
         response.end('fleet');
       },
-      () => machine,
+      () => nameSources,
     ),
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -41,7 +41,7 @@ it.each([
   'api.example.org:49153',
   'n1.corral:49153',
 ])('accepts a PUT from a program with Host %s', async (host) => {
-  const { url, handled } = await start();
+  const { url, handled } = await startGuardedServer();
 
   expect((await ask(url, { method: 'PUT', headers: { host } })).body).toBe('fleet');
   expect(handled).toEqual(['PUT']);
@@ -59,22 +59,22 @@ it.each([
     'cross-origin requests are not allowed',
   ],
   [{ host: '127.0.0.1', origin: 'null' }, 'cross-origin requests are not allowed'],
-])('rejects reads and writes from a web page: %j', async (headers, why) => {
-  const { url, handled } = await start();
+])('rejects reads and writes from a web page: %j', async (headers, message) => {
+  const { url, handled } = await startGuardedServer();
 
   for (const method of ['GET', 'PUT', 'DELETE']) {
     const { status, body } = await ask(url, { method, headers });
     expect(status).toBe(403);
     const { error } = JSON.parse(body) as { error: { code: number; message: string } };
-    expect(error).toEqual({ code: 403, message: expect.stringContaining(why) as string });
+    expect(error).toEqual({ code: 403, message: expect.stringContaining(message) as string });
   }
   expect(handled).toEqual([]);
 });
 
 it('guards TCP ports but not the Unix socket, where clients may send any Host', async () => {
   const path = join(newFolder(), 'fleet.sock');
-  const places = [{ path }, { host: '127.0.0.1', port: 0 }];
-  const servers = await serve((_, response) => response.end('fleet'), places);
+  const addresses = [{ path }, { host: '127.0.0.1', port: 0 }];
+  const servers = await serve((_, response) => response.end('fleet'), addresses);
   onTestFinished(() => servers.forEach((server) => void server.close()));
   const { port } = servers[1]!.address() as AddressInfo;
   const headers = { host: 'evil.example.net' };

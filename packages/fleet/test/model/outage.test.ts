@@ -15,17 +15,17 @@ describe('outage detection', () => {
     // Two of four members are not a quorum.
     [true, ['refused', 'refused', 'silent', 'silent']],
     [false, ['refused', 'refused', 'silent', 'silent', 'silent']],
-  ])('concludes that an outage is %s for the probe results %j', (isProof, answers) => {
-    expect(noteAnswers(undefined, answers, 5) !== undefined).toBe(isProof);
+  ])('concludes that an outage is %s for the probe results %j', (provesOutage, results) => {
+    expect(noteAnswers(undefined, results, 5) !== undefined).toBe(provesOutage);
   });
 
   it('spans the first to the last consecutive proof', () => {
     const first = noteAnswers(undefined, ['refused'], 5);
     const second = noteAnswers(first, ['refused'], 9);
-    const broken = noteAnswers(second, ['silent'], 12);
+    const interrupted = noteAnswers(second, ['silent'], 12);
 
     expect(second).toEqual({ sinceMs: 5, seenMs: 9 });
-    expect(noteAnswers(broken, ['refused'], 14)).toEqual({ sinceMs: 14, seenMs: 14 });
+    expect(noteAnswers(interrupted, ['refused'], 14)).toEqual({ sinceMs: 14, seenMs: 14 });
   });
 });
 

@@ -3,18 +3,18 @@ import { readRequirements, unknownRequirements } from '../../src/model/requireme
 import type { Requirements } from '../../src/model/requirements.js';
 import { parseUnitText } from '../../src/model/unit-text.js';
 
-const options = (...lines: readonly string[]): ReturnType<typeof parseUnitText> =>
+const xFleetOptions = (...lines: readonly string[]): ReturnType<typeof parseUnitText> =>
   parseUnitText(`[Service]\nExecStart=/bin/true\n[X-Fleet]\n${lines.join('\n')}\n`);
 
 const read = (name: string, ...lines: readonly string[]): Requirements =>
-  readRequirements(name, options(...lines));
+  readRequirements(name, xFleetOptions(...lines));
 
-const texts = (patterns: Requirements['conflicts']): readonly string[] =>
+const patternTexts = (patterns: Requirements['conflicts']): readonly string[] =>
   patterns.map(({ text }) => text);
 
 describe('readRequirements', () => {
   it("expands the specifiers of the unit's name", () => {
-    const found = read(
+    const requirements = read(
       'web@1.service',
       'MachineOf=%p-data@%i.service',
       'Conflicts=%p@*.service',
@@ -22,29 +22,33 @@ describe('readRequirements', () => {
       'MachineMetadata=unit=%n',
     );
 
-    expect(found.peers).toEqual(['web-data@1.service']);
-    expect(texts(found.conflicts)).toEqual(['web@*.service', 'web@1.timer']);
-    expect(found.metadata).toEqual(new Map([['unit', new Set(['web@1.service'])]]));
-    expect(found.mistakes).toEqual([]);
+    expect(requirements.peers).toEqual(['web-data@1.service']);
+    expect(patternTexts(requirements.conflicts)).toEqual(['web@*.service', 'web@1.timer']);
+    expect(requirements.metadata).toEqual(new Map([['unit', new Set(['web@1.service'])]]));
+    expect(requirements.mistakes).toEqual([]);
   });
 
   it('leaves the instance specifier unexpanded in a template', () => {
-    const found = read('web@.service', 'MachineOf=data@%i.service', 'MachineMetadata=role=%i');
+    const requirements = read(
+      'web@.service',
+      'MachineOf=data@%i.service',
+      'MachineMetadata=role=%i',
+    );
 
-    expect(found.peers).toEqual(['data@%i.service']);
-    expect(found.metadata).toEqual(new Map([['role', new Set(['%i'])]]));
-    expect(found.mistakes).toEqual([]);
+    expect(requirements.peers).toEqual(['data@%i.service']);
+    expect(requirements.metadata).toEqual(new Map([['role', new Set(['%i'])]]));
+    expect(requirements.mistakes).toEqual([]);
   });
 
   it('collects the values of each metadata key from all syntaxes', () => {
-    const found = read(
+    const requirements = read(
       'web.service',
       'MachineMetadata="region=eu"  "disk=ssd"',
       'MachineMetadata=region=us east',
       'X-ConditionMachineMetadata="role=web"',
     );
 
-    expect(found.metadata).toEqual(
+    expect(requirements.metadata).toEqual(
       new Map([
         ['role', new Set(['web'])],
         ['region', new Set(['eu', 'us east'])],
@@ -54,7 +58,7 @@ describe('readRequirements', () => {
   });
 
   it('splits names at spaces, and reads the old option names first', () => {
-    const found = read(
+    const requirements = read(
       'web.service',
       'MachineOf=a.service b.service',
       'X-ConditionMachineOf=c.service',
@@ -62,12 +66,12 @@ describe('readRequirements', () => {
       'X-Conflicts=z.service',
     );
 
-    expect(found.peers).toEqual(['c.service', 'a.service', 'b.service']);
-    expect(texts(found.conflicts)).toEqual(['z.service', 'x.service', 'y*.service']);
+    expect(requirements.peers).toEqual(['c.service', 'a.service', 'b.service']);
+    expect(patternTexts(requirements.conflicts)).toEqual(['z.service', 'x.service', 'y*.service']);
   });
 
   it('takes the first MachineID= and the last Global=', () => {
-    const found = read(
+    const requirements = read(
       'web.service',
       'X-ConditionMachineID=c',
       'MachineID=a',
@@ -76,7 +80,7 @@ describe('readRequirements', () => {
       'Global=Yes',
     );
 
-    expect(found).toMatchObject({ machineId: 'a', isGlobal: true });
+    expect(requirements).toMatchObject({ machineId: 'a', isGlobal: true });
   });
 
   it.each([
@@ -97,8 +101,8 @@ describe('readRequirements', () => {
 
 describe('unknownRequirements', () => {
   it('lists each unknown option once', () => {
-    const found = unknownRequirements(options('Foo=1', 'Foo=2', 'Global=true', 'Bar=3'));
+    const unknown = unknownRequirements(xFleetOptions('Foo=1', 'Foo=2', 'Global=true', 'Bar=3'));
 
-    expect(found).toEqual(['Foo', 'Bar']);
+    expect(unknown).toEqual(['Foo', 'Bar']);
   });
 });

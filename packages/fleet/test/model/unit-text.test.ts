@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseUnitText, unitFile } from '../../src/model/unit-text.js';
 
-const normal = (text: string): string => unitFile(parseUnitText(text)).text;
+const normalize = (text: string): string => unitFile(parseUnitText(text)).text;
 
 describe('unitFile', () => {
   it.each([
@@ -40,7 +40,7 @@ describe('unitFile', () => {
       'After=c.service',
     ].join('\r\n');
 
-    expect(normal(text)).toBe(
+    expect(normalize(text)).toBe(
       '[Unit]\nDescription=A  b\nAfter=c.service\n\n[Service]\nEnvironment=\n',
     );
   });
@@ -49,18 +49,18 @@ describe('unitFile', () => {
     const text =
       '[Service]\nExecStart=/bin/sh -c "\\\n    # no comment here; \\\n  b"\nType=simple\n';
 
-    expect(normal(text)).toBe(text);
+    expect(normalize(text)).toBe(text);
   });
 
   it('ends a continued value at a blank line', () => {
     const text = '[Service]\nExecStart=/bin/a \\\n\nType=simple\n';
 
     expect(parseUnitText(text).map(({ value }) => value)).toEqual(['/bin/a \\\n', 'simple']);
-    expect(normal(text)).toBe(text);
+    expect(normalize(text)).toBe(text);
   });
 
   it('leaves normalized text unchanged', () => {
-    const piece = fc.constantFrom(
+    const fragment = fc.constantFrom(
       '[A]',
       '[B]\n',
       'x=',
@@ -76,18 +76,18 @@ describe('unitFile', () => {
       'z= 1\n',
     );
     fc.assert(
-      fc.property(fc.array(piece, { maxLength: 30 }), (pieces) => {
-        let once: string;
+      fc.property(fc.array(fragment, { maxLength: 30 }), (fragments) => {
+        let normalized: string;
         try {
-          once = normal(pieces.join(''));
+          normalized = normalize(fragments.join(''));
         } catch {
           return;
         }
         // Validation rejects a value that ends in a bare backslash, because it would swallow the
         // next line.
-        const options = parseUnitText(pieces.join(''));
+        const options = parseUnitText(fragments.join(''));
         fc.pre(options.every(({ value }) => !value.endsWith('\\')));
-        expect(normal(once)).toBe(once);
+        expect(normalize(normalized)).toBe(normalized);
       }),
     );
   });

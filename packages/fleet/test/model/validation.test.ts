@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseUnitText } from '../../src/model/unit-text.js';
 import { unitProblem } from '../../src/model/validation.js';
 
-const problem = (name: string, ...lines: readonly string[]): string | undefined =>
+const validate = (name: string, ...lines: readonly string[]): string | undefined =>
   unitProblem(name, parseUnitText(`[X-Fleet]\n${lines.join('\n')}\n`));
 
 describe('unitProblem', () => {
@@ -23,39 +23,41 @@ describe('unitProblem', () => {
     ],
     [['MachineMetadata=region'], '[X-Fleet] MachineMetadata= must be KEY=VALUE, but is "region"'],
   ])('rejects %j', (lines, message) => {
-    expect(problem('a.service', ...lines)).toBe(message);
+    expect(validate('a.service', ...lines)).toBe(message);
   });
 
   it('validates an instance with its own name expanded', () => {
     const lines = ['MachineOf=b@%i.service', 'Conflicts=b@2.service'];
 
-    expect(problem('a@.service', ...lines)).toBeUndefined();
-    expect(problem('a@1.service', ...lines)).toBeUndefined();
-    expect(problem('a@2.service', ...lines)).toContain('peer "b@2.service"');
+    expect(validate('a@.service', ...lines)).toBeUndefined();
+    expect(validate('a@1.service', ...lines)).toBeUndefined();
+    expect(validate('a@2.service', ...lines)).toContain('peer "b@2.service"');
   });
 
   it('accepts harmless combinations, including one that fleet rejects', () => {
-    expect(problem('a.service', 'MachineID=a', 'Conflicts=b.service')).toBeUndefined();
-    expect(problem('a.service', 'Global=true', 'Conflicts=b.service')).toBeUndefined();
-    expect(problem('a.service', 'Global=true', 'MachineMetadata=a=b')).toBeUndefined();
+    expect(validate('a.service', 'MachineID=a', 'Conflicts=b.service')).toBeUndefined();
+    expect(validate('a.service', 'Global=true', 'Conflicts=b.service')).toBeUndefined();
+    expect(validate('a.service', 'Global=true', 'MachineMetadata=a=b')).toBeUndefined();
   });
 
-  const service = (name: string, value: string): Parameters<typeof unitProblem>[1] => [
+  const serviceOptions = (name: string, value: string): Parameters<typeof unitProblem>[1] => [
     { section: 'Service', name, value },
     { section: 'Service', name: 'Type', value: 'simple' },
   ];
 
   it.each([
-    [service('ExecStart', '/bin/a \\'), '[Service] ExecStart= ends in a backslash'],
-    [service('ExecStart', `/bin/${'a'.repeat(2048)}`), 'line too long (max 2048 bytes)'],
-    [service('ExecStart', '/bin/a\nExecStartPre=/bin/b'), 'not allowed at that position'],
-    [service('#ExecStart', '/bin/a'), 'not allowed at that position'],
-    [service('ExecStart', '/bin/a\nb'), 'unexpected newline'],
+    [serviceOptions('ExecStart', '/bin/a \\'), '[Service] ExecStart= ends in a backslash'],
+    [serviceOptions('ExecStart', `/bin/${'a'.repeat(2048)}`), 'line too long (max 2048 bytes)'],
+    [serviceOptions('ExecStart', '/bin/a\nExecStartPre=/bin/b'), 'not allowed at that position'],
+    [serviceOptions('#ExecStart', '/bin/a'), 'not allowed at that position'],
+    [serviceOptions('ExecStart', '/bin/a\nb'), 'unexpected newline'],
   ])('rejects options that would not survive a round trip: %j', (options, message) => {
     expect(unitProblem('a.service', options)).toContain(message);
   });
 
   it('accepts whitespace around a value, and continued lines', () => {
-    expect(unitProblem('a.service', service('ExecStart', ' /bin/a \\\n  b '))).toBeUndefined();
+    expect(
+      unitProblem('a.service', serviceOptions('ExecStart', ' /bin/a \\\n  b ')),
+    ).toBeUndefined();
   });
 });

@@ -86,9 +86,9 @@ describe('registry encoding', () => {
   it.each(['', 'no JSON', '[]', 'null', '"text"', '{"UnitHash":"8694"}', '{"UnitHash":[1,2]}'])(
     'decodes %j as undefined',
     (text) => {
-      const found = [readMachine(text), readJobHash(text), readText(text)];
+      const decoded = [readMachine(text), readJobHash(text), readText(text)];
 
-      expect(found).toEqual([undefined, undefined, undefined]);
+      expect(decoded).toEqual([undefined, undefined, undefined]);
     },
   );
 });

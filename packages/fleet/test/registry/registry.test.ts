@@ -68,11 +68,11 @@ describe("the registry's key layout", () => {
 
 describe('Registry.snapshot', () => {
   it('is empty for an empty registry', async () => {
-    const found = await registry.snapshot();
+    const snapshot = await registry.snapshot();
 
-    expect([found.jobs.size, found.machines.size, found.states.size]).toEqual([0, 0, 0]);
-    expect(found.lease).toBeUndefined();
-    expect(found.index).toBeGreaterThan(0);
+    expect([snapshot.jobs.size, snapshot.machines.size, snapshot.states.size]).toEqual([0, 0, 0]);
+    expect(snapshot.lease).toBeUndefined();
+    expect(snapshot.index).toBeGreaterThan(0);
   });
 
   it('sorts units, machines and states', async () => {
@@ -126,8 +126,8 @@ describe('Registry.snapshot', () => {
     await keys.set(`${prefix}job/broken.service/object`, 'no JSON');
     await keys.set(`${prefix}job/bad name/object`, '{}');
     await keys.set(`${prefix}job/gone.service/job-state`, 'm1');
-    const missing = `{"Name":"x","UnitHash":[${Array(20).fill(0).join(',')}]}`;
-    await keys.set(`${prefix}job/textless.service/object`, missing);
+    const jobWithoutText = `{"Name":"x","UnitHash":[${Array(20).fill(0).join(',')}]}`;
+    await keys.set(`${prefix}job/textless.service/object`, jobWithoutText);
     await keys.set(`${prefix}machines/m1/object`, '{"ID":"m2"}');
     await keys.set(`${prefix}states/good.service/m1`, 'no JSON');
 
@@ -196,9 +196,9 @@ describe('changing units', () => {
     ['a.service', ['Global=true', 'MachineID=a'], 'inactive', 'cannot be used with Global'],
     ['a@.service', [], 'launched', 'cannot activate template "a@.service"'],
   ] as const)('rejects storing %s with %j as %s', async (name, lines, targetState, message) => {
-    const all = `${text}[X-Fleet]\n${lines.join('\n')}`;
+    const fullText = `${text}[X-Fleet]\n${lines.join('\n')}`;
 
-    await expect(cluster.submit(name, targetState, all)).rejects.toMatchObject({
+    await expect(cluster.submit(name, targetState, fullText)).rejects.toMatchObject({
       code: 'E_UNIT_REFUSED',
       message: expect.stringContaining(message) as string,
     });
@@ -245,13 +245,13 @@ describe('Presence', () => {
 
   it('never empties a key on a store without refresh support', async () => {
     const written: (string | undefined)[] = [];
-    const old = {
+    const legacyKeys = {
       set: (key: string, value: string | undefined, options: SetOptions) => {
         written.push(value);
         return client().keys.set(key, value ?? '', { ttl: options.ttl });
       },
     };
-    const etcd = { keys: old as unknown as EtcdClient['keys'] };
+    const etcd = { keys: legacyKeys as unknown as EtcdClient['keys'] };
     const agent = new Presence({ etcd, prefix, machineId: 'm1', ttlMs: 30_000 });
 
     for (let i = 0; i < 4; i += 1) await agent.setLaunched('a.service');
@@ -260,23 +260,23 @@ describe('Presence', () => {
   });
 
   it('rewrites a value that another agent has changed', async () => {
-    const [one, other] = [cluster.agent('m1'), cluster.agent('m2')];
-    await one.setLaunched('a.service');
-    await other.setLaunched('a.service');
+    const [agent1, agent2] = [cluster.agent('m1'), cluster.agent('m2')];
+    await agent1.setLaunched('a.service');
+    await agent2.setLaunched('a.service');
 
-    await one.setLaunched('a.service');
+    await agent1.setLaunched('a.service');
 
     const { node } = await client().keys.get(`${prefix}job/a.service/job-state`);
     expect(node).toMatchObject({ value: 'm1', ttl: 3_600 });
   });
 
   it('removes only its own states', async () => {
-    const [one, other] = [cluster.agent('m1'), cluster.agent('m2')];
+    const [agent1, agent2] = [cluster.agent('m1'), cluster.agent('m2')];
     for (const id of ['m1', 'm2']) await cluster.report('a.service', id);
-    await other.setLaunched('a.service');
+    await agent2.setLaunched('a.service');
 
-    await one.forget('a.service');
-    await one.clearLaunched('a.service');
+    await agent1.forget('a.service');
+    await agent1.clearLaunched('a.service');
 
     const values = await valuesBelow(client(), prefix);
     expect([...values.keys()]).toEqual([
@@ -299,20 +299,20 @@ describe('Placements', () => {
 
 describe('currentState', () => {
   it('follows a unit from submission to launch', async () => {
-    const current = async (): Promise<string | undefined> => {
+    const readCurrentState = async (): Promise<string | undefined> => {
       const snapshot = await registry.snapshot();
       const job = snapshot.jobs.get('a.service');
       return job && currentState(snapshot, job);
     };
     await cluster.submit('a.service', 'launched');
-    const seen = [await current()];
+    const observed = [await readCurrentState()];
     await cluster.place('a.service', 'm1');
-    seen.push(await current());
+    observed.push(await readCurrentState());
     await cluster.report('a.service', 'm1');
-    seen.push(await current());
+    observed.push(await readCurrentState());
     await cluster.agent('m1').setLaunched('a.service');
-    seen.push(await current());
+    observed.push(await readCurrentState());
 
-    expect(seen).toEqual(['inactive', 'inactive', 'loaded', 'launched']);
+    expect(observed).toEqual(['inactive', 'inactive', 'loaded', 'launched']);
   });
 });

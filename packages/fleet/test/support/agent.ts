@@ -15,7 +15,7 @@ export class TestAgent {
   readonly deeds: string[] = [];
   readonly #cluster: TestCluster;
   readonly #clock: Clock;
-  readonly #end = new AbortController();
+  readonly #controller = new AbortController();
   #running = new Set<string>();
   #loop: Promise<void> | undefined;
   #rounds = 0;
@@ -31,36 +31,36 @@ export class TestAgent {
   }
 
   async stop(): Promise<void> {
-    this.#end.abort();
+    this.#controller.abort();
     await this.#loop;
   }
 
   /** Waits until all earlier changes to the registry have been handled. */
   async rest(): Promise<void> {
-    const wanted = this.#rounds + 2;
-    while (this.#rounds < wanted) await this.#clock.sleep(20);
+    const targetRound = this.#rounds + 2;
+    while (this.#rounds < targetRound) await this.#clock.sleep(20);
   }
 
   async #run(): Promise<void> {
-    while (!this.#end.signal.aborted) {
+    while (!this.#controller.signal.aborted) {
       const snapshot = await this.#cluster.registry.snapshot();
-      for (const job of snapshot.jobs.values()) await this.#follow(job, snapshot);
+      for (const job of snapshot.jobs.values()) await this.#reconcile(job, snapshot);
       for (const unit of snapshot.states.keys()) {
         if (!snapshot.jobs.has(unit)) await this.#drop(unit);
       }
       this.#rounds += 1;
-      await this.#clock.sleep(100, { signal: this.#end.signal }).catch(() => undefined);
+      await this.#clock.sleep(100, { signal: this.#controller.signal }).catch(() => undefined);
     }
   }
 
   /** Writes only what differs from the registry, because most rounds have no changes. */
-  async #follow(job: Job, { states }: Snapshot): Promise<void> {
+  async #reconcile(job: Job, { states }: Snapshot): Promise<void> {
     const { name, targetState, target, launchedOn, requirements } = job;
     const reported = states.get(name)?.get(this.machineId);
     const isLaunchedHere = launchedOn === this.machineId;
     if (targetState === 'inactive' || this.unplaced.has(name)) {
-      const isHere = reported !== undefined || isLaunchedHere || this.#running.has(name);
-      if (isHere && (target !== undefined || requirements.isGlobal)) await this.#drop(name);
+      const isPresent = reported !== undefined || isLaunchedHere || this.#running.has(name);
+      if (isPresent && (target !== undefined || requirements.isGlobal)) await this.#drop(name);
       if (target !== undefined) await this.#cluster.unplace(name, target);
       return;
     }
@@ -71,33 +71,33 @@ export class TestAgent {
     if (isLaunched !== this.#running.has(name)) {
       this.deeds.push(`${isLaunched ? 'start' : 'stop'} ${name}`);
       if (isLaunched) this.#running.add(name);
-      else this.#stopped(name);
+      else this.#markStopped(name);
     }
     const agent = this.#cluster.agent(this.machineId);
     if (isLaunched && !isLaunchedHere) await agent.setLaunched(name);
     if (!isLaunched && isLaunchedHere) await agent.clearLaunched(name);
-    const idle = { activeState: 'inactive', subState: 'dead' };
+    const stoppedState = { activeState: 'inactive', subState: 'dead' };
     const running = { activeState: 'active', subState: 'running' };
-    const state = isLaunched ? { ...running, ...this.outcomes.get(name) } : idle;
-    const wanted = { ...state, hash: job.file.hash };
-    if (reported === undefined || !isMatch(reported, wanted)) {
-      await this.#cluster.report(name, this.machineId, wanted);
+    const state = isLaunched ? { ...running, ...this.outcomes.get(name) } : stoppedState;
+    const expected = { ...state, hash: job.file.hash };
+    if (reported === undefined || !matchesState(reported, expected)) {
+      await this.#cluster.report(name, this.machineId, expected);
     }
   }
 
-  #stopped(unit: string): void {
+  #markStopped(unit: string): void {
     this.#running.delete(unit);
     this.outcomes.delete(unit);
   }
 
   async #drop(unit: string): Promise<void> {
-    this.#stopped(unit);
+    this.#markStopped(unit);
     const agent = this.#cluster.agent(this.machineId);
     await agent.clearLaunched(unit);
     await agent.forget(unit);
   }
 }
 
-function isMatch(state: UnitState, wanted: Partial<UnitState>): boolean {
-  return isDeepStrictEqual({ ...state, ...wanted }, { ...state });
+function matchesState(state: UnitState, expected: Partial<UnitState>): boolean {
+  return isDeepStrictEqual({ ...state, ...expected }, { ...state });
 }

@@ -8,13 +8,13 @@ import type { FastifyInstance } from 'fastify';
 
 export class TestApi {
   readonly socket: string;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #app: FastifyInstance;
 
   private constructor(app: FastifyInstance) {
     this.#app = app;
-    this.#folder = mkdtempSync(join(tmpdir(), 'corral-fleet-api-'));
-    this.socket = join(this.#folder, 'fleet.sock');
+    this.#dir = mkdtempSync(join(tmpdir(), 'corral-fleet-api-'));
+    this.socket = join(this.#dir, 'fleet.sock');
   }
 
   static async start(app: FastifyInstance): Promise<TestApi> {
@@ -33,6 +33,6 @@ export class TestApi {
 
   async close(): Promise<void> {
     await this.#app.close();
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#dir, { recursive: true, force: true });
   }
 }

@@ -9,7 +9,7 @@ import { parseUnitText } from '../../src/model/unit-text.js';
 
 export const sleepText = '[Service]\nExecStart=/bin/sleep 1000\n';
 
-let count = 0;
+let clusterCount = 0;
 
 export class TestCluster {
   readonly prefix: string;
@@ -19,8 +19,8 @@ export class TestCluster {
   readonly #placements: Placements;
 
   constructor(etcd: EtcdClient) {
-    count += 1;
-    this.prefix = `/cluster-${count}/`;
+    clusterCount += 1;
+    this.prefix = `/cluster-${clusterCount}/`;
     this.etcd = etcd;
     this.registry = new Registry({ etcd, prefix: this.prefix, logger: this.log });
     this.#placements = new Placements({ etcd, prefix: this.prefix });
@@ -30,14 +30,14 @@ export class TestCluster {
     return this.registry.createUnit({ name, options: parseUnitText(text), targetState });
   }
 
-  async addMachine(id: string, more: Partial<Machine> = {}): Promise<void> {
+  async addMachine(id: string, overrides: Partial<Machine> = {}): Promise<void> {
     const machine = {
       id,
       publicIp: '10.0.0.1',
       metadata: new Map([['region', 'eu']]),
       isEngineDisabled: false,
       version: 'v1.0.0',
-      ...more,
+      ...overrides,
     };
     await this.agent(id).announce(machine);
   }
@@ -55,7 +55,7 @@ export class TestCluster {
   }
 
   /** Publishes a unit's state, as the machine's agent would. */
-  async report(unit: string, machineId: string, more: Partial<UnitState> = {}): Promise<void> {
+  async report(unit: string, machineId: string, overrides: Partial<UnitState> = {}): Promise<void> {
     const { file } = (await this.registry.snapshot()).jobs.get(unit) ?? {};
     await this.agent(machineId).report({
       unit,
@@ -64,7 +64,7 @@ export class TestCluster {
       activeState: 'active',
       subState: 'running',
       hash: file?.hash ?? '',
-      ...more,
+      ...overrides,
     });
   }
 

@@ -15,7 +15,7 @@ import { machineOf } from './placing.js';
 const agentTtlMs = 30_000;
 
 /** `FakeUnits` starts a unit only if it is down, so a restart must stop it first. */
-class Units extends FakeUnits {
+class RestartableUnits extends FakeUnits {
   override async command(command: string, unit: string): Promise<string> {
     if (command === 'restart') await this.stop(unit);
     return super.command('start', unit);
@@ -35,12 +35,12 @@ export type TestMachine = {
 
 export class Machines extends TestCluster {
   readonly clock = new ManualClock();
-  readonly #crashes: (() => Promise<void>)[] = [];
+  readonly #crashFunctions: (() => Promise<void>)[] = [];
 
   start(
     machineId: string,
     {
-      units = new Units(),
+      units = new RestartableUnits(),
       metadata = {},
       publicIp = '10.0.0.1',
     }: {
@@ -50,9 +50,9 @@ export class Machines extends TestCluster {
     } = {},
   ): TestMachine {
     const { prefix, clock } = this;
-    const line = new Line(this.etcd);
+    const connection = new Line(this.etcd);
     const log = new RecordingLog();
-    const { etcd } = line;
+    const { etcd } = connection;
     const registry = new Registry({ etcd, prefix, logger: log });
     const shared = { etcd, prefix, registry, clock, logger: log };
     const view = new ClusterView({ ...shared, rereadMs: 10_000, isWatching: true });
@@ -74,12 +74,12 @@ export class Machines extends TestCluster {
       presence: new Presence({ etcd, prefix, machineId, ttlMs: agentTtlMs }),
     });
     const crash = async (): Promise<void> => {
-      line.isCut = true;
+      connection.isCut = true;
       await view.close();
       await agent.abandon();
     };
-    this.#crashes.push(crash);
-    return { agent, units, line, log, store, crash };
+    this.#crashFunctions.push(crash);
+    return { agent, units, line: connection, log, store, crash };
   }
 
   async launch(
@@ -103,14 +103,14 @@ export class Machines extends TestCluster {
   }
 
   /** Advances the clock by `ms`, letting the requests on `connections` finish after each step. */
-  async pass(ms: number, ...lines: readonly Line[]): Promise<void> {
-    for (let at = 0; at < ms; at += 500) {
+  async pass(ms: number, ...connections: readonly Line[]): Promise<void> {
+    for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 500) {
       await this.clock.advance(500);
-      for (const line of lines) await line.quiet();
+      for (const connection of connections) await connection.quiet();
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#crashes.splice(0).map((crash) => crash()));
+    await Promise.all(this.#crashFunctions.splice(0).map((crash) => crash()));
   }
 }

@@ -28,12 +28,18 @@ export class World {
 
   static async start(
     etcd: EtcdClient,
-    more: Partial<FleetApiOptions & Pick<Machine, 'id' | 'publicIp' | 'metadata'>> = {},
+    overrides: Partial<FleetApiOptions & Pick<Machine, 'id' | 'publicIp' | 'metadata'>> = {},
   ): Promise<World> {
-    const { id = 'm1', publicIp = '10.0.0.3', metadata, ...forApi } = more;
+    const { id = 'm1', publicIp = '10.0.0.3', metadata, ...apiOverrides } = overrides;
     const cluster = new TestCluster(etcd);
     const { registry, log } = cluster;
-    const options = { registry, clock: systemClock, logger: log, version: '1.0.0', ...forApi };
+    const options = {
+      registry,
+      clock: systemClock,
+      logger: log,
+      version: '1.0.0',
+      ...apiOverrides,
+    };
     const api = await TestApi.start(createFleetApi(options));
     const agent = new TestAgent(cluster, id, fastClock);
     await cluster.addMachine(id, { publicIp, ...(metadata && { metadata }) });
@@ -43,12 +49,12 @@ export class World {
 
   /** Arguments that start with "./" refer to files in `dir`. */
   run(line: string, io: Partial<Io> = {}): Promise<Ran> {
-    const words = line.split(' ').map((word) => word.replace(/^\.\//, `${this.folder}/`));
-    return fleetctl(['--endpoint', `unix://${this.api.socket}`, ...words], io);
+    const args = line.split(' ').map((arg) => arg.replace(/^\.\//, `${this.folder}/`));
+    return fleetctl(['--endpoint', `unix://${this.api.socket}`, ...args], io);
   }
 
-  write(name: string, command: string, more = ''): void {
-    writeFileSync(join(this.folder, name), `[Service]\nExecStart=${command}\n${more}`);
+  write(name: string, command: string, extraLines = ''): void {
+    writeFileSync(join(this.folder, name), `[Service]\nExecStart=${command}\n${extraLines}`);
   }
 
   async textOf(unit: string): Promise<string | undefined> {

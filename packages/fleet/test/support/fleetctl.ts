@@ -5,20 +5,20 @@ import type { Clock } from '@corral/kit';
 import type { Io } from '../../src/fleetctl/context.js';
 import { runFleetctl } from '../../src/fleetctl/run.js';
 
-const factor = 20;
+const speedup = 20;
 
 /** Runs faster than real time, for behavior that takes several seconds. */
 export const fastClock: Clock = {
-  now: () => systemClock.now() * factor,
+  now: () => systemClock.now() * speedup,
   wallTime: () => systemClock.wallTime(),
   setTimer: (delayMs, callback, options) =>
-    systemClock.setTimer(delayMs / factor, callback, options),
-  sleep: (delayMs, options) => systemClock.sleep(delayMs / factor, options),
+    systemClock.setTimer(delayMs / speedup, callback, options),
+  sleep: (delayMs, options) => systemClock.sleep(delayMs / speedup, options),
   every: (periodMs, callback) => everyWith(fastClock, periodMs, callback),
 };
 
 /** The default clock. Waits are shortened but `now` is real, so a slow machine does not trigger timeouts. */
-const briefClock: Clock = { ...fastClock, now: () => systemClock.now() };
+const shortWaitClock: Clock = { ...fastClock, now: () => systemClock.now() };
 
 export type Ran = {
   readonly stdout: string;
@@ -38,9 +38,9 @@ export async function fleetctl(args: readonly string[], io: Partial<Io> = {}): P
     input: new PassThrough().end(),
     output: new PassThrough(),
     environment: {},
-    clock: briefClock,
+    clock: shortWaitClock,
     signal: new AbortController().signal,
-    runProgram: (words) => Promise.resolve(programs.push(words.join(' ')) - 1),
+    runProgram: (commandLine) => Promise.resolve(programs.push(commandLine.join(' ')) - 1),
     startProgram: () => ({ exitCode: Promise.resolve(1), stop: () => undefined }),
     machineId: () => undefined,
     ...io,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
 export function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-fleet-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = mkdtempSync(join(tmpdir(), 'corral-fleet-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }

@@ -8,14 +8,14 @@ export class Line {
   isCut = false;
   /** Only requests for matching keys fail. */
   cutKeys: RegExp | undefined;
-  #underWay = 0;
+  #inFlight = 0;
 
   constructor(client: EtcdClient) {
     const keys = new Proxy(client.keys, {
       get: (target, name) => {
-        const method = Reflect.get(target, name) as (...words: unknown[]) => Promise<unknown>;
-        return (...words: unknown[]) =>
-          this.#ask(String(words[0]), () => method.apply(target, words));
+        const method = Reflect.get(target, name) as (...args: unknown[]) => Promise<unknown>;
+        return (...args: unknown[]) =>
+          this.#send(String(args[0]), () => method.apply(target, args));
       },
     });
     this.etcd = { keys, watch: (key, options) => client.watch(key, options) };
@@ -23,20 +23,20 @@ export class Line {
 
   /** Resolves when no request is in flight, including follow-ups to the last response. */
   async quiet(): Promise<void> {
-    for (let still = 0; still < 5; still += 1) {
+    for (let idleIterations = 0; idleIterations < 5; idleIterations += 1) {
       await setImmediate();
-      if (this.#underWay > 0) still = 0;
+      if (this.#inFlight > 0) idleIterations = 0;
     }
   }
 
-  async #ask(key: string, request: () => Promise<unknown>): Promise<unknown> {
+  async #send(key: string, request: () => Promise<unknown>): Promise<unknown> {
     if (this.isCut || this.cutKeys?.test(key) === true)
       throw new ClientError('E_NO_ENDPOINT', 'the connection is cut');
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       return await request();
     } finally {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
     }
   }
 }

@@ -12,13 +12,16 @@ export type UnitPlan = {
 };
 
 export function machineOf(id: string, metadata: Readonly<Record<string, string>> = {}): Machine {
-  const more = { publicIp: '10.0.0.1', isEngineDisabled: false, version: 'v1.0.0' };
-  return { id, metadata: new Map(Object.entries(metadata)), ...more };
+  const defaults = { publicIp: '10.0.0.1', isEngineDisabled: false, version: 'v1.0.0' };
+  return { id, metadata: new Map(Object.entries(metadata)), ...defaults };
 }
 
-export function jobOf(name: string, { asks = [], on, state = 'launched' }: UnitPlan = {}): Job {
+export function buildJob(
+  name: string,
+  { asks: xFleet = [], on, state = 'launched' }: UnitPlan = {},
+): Job {
   const file = unitFile(
-    parseUnitText(`[Service]\nExecStart=/bin/true\n[X-Fleet]\n${asks.join('\n')}`),
+    parseUnitText(`[Service]\nExecStart=/bin/true\n[X-Fleet]\n${xFleet.join('\n')}`),
   );
   return {
     name,
@@ -36,8 +39,10 @@ export function clusterOf(
   units: Readonly<Record<string, UnitPlan>>,
 ): Assignments {
   return {
-    machines: new Map(Object.entries(machines).map(([id, data]) => [id, machineOf(id, data)])),
-    jobs: new Map(Object.entries(units).map(([name, plan]) => [name, jobOf(name, plan)])),
+    machines: new Map(
+      Object.entries(machines).map(([id, metadata]) => [id, machineOf(id, metadata)]),
+    ),
+    jobs: new Map(Object.entries(units).map(([name, spec]) => [name, buildJob(name, spec)])),
     index: 1,
   };
 }

@@ -25,49 +25,54 @@ export function readCommandLine(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): Reading {
-  const read = readOptions(args, environment, 'LOCKSMITHCTL');
-  if (read.kind === 'help') return told(globalHelp());
-  if (read.kind === 'refused') return refused(read.problem, globalHelp());
-  if (read.options.has('version')) return told(`locksmithctl version ${version}\n`);
-  const [command = 'help', ...rest] = read.rest;
-  return readCommand(command, rest, read.options);
+  const result = readOptions(args, environment, 'LOCKSMITHCTL');
+  if (result.kind === 'help') return exitWithOutput(formatGlobalHelp());
+  if (result.kind === 'refused') return usageError(result.problem, formatGlobalHelp());
+  if (result.options.has('version')) return exitWithOutput(`locksmithctl version ${version}\n`);
+  const [command = 'help', ...rest] = result.rest;
+  return readCommand(command, rest, result.options);
 }
 
 function readCommand(name: string, rest: readonly string[], values: Options): Reading {
   const command = commands.get(name);
   if (command === undefined) {
-    const unknown = `locksmithctl: unknown subcommand: ${JSON.stringify(name)}`;
-    return { ...told(`${unknown}\nRun 'locksmithctl help' for usage.\n`), code: 2 };
+    const message = `locksmithctl: unknown subcommand: ${JSON.stringify(name)}`;
+    return { ...exitWithOutput(`${message}\nRun 'locksmithctl help' for usage.\n`), code: 2 };
   }
   // Commands do not have their own options.
   const parsed = parseGoFlags(rest, new Map());
   if (!parsed.ok) {
     const { problem } = parsed;
-    const help = commandHelp(name, command);
-    return problem.kind === 'help' ? told(help) : refused(goFlagsMessage(problem), help);
+    const help = formatCommandHelp(name, command);
+    return problem.kind === 'help'
+      ? exitWithOutput(help)
+      : usageError(goFlagsMessage(problem), help);
   }
-  const words = parsed.flags.rest;
-  if (words.length > command.wordsMax) {
-    const extra = words.slice(command.wordsMax).join(' ');
-    return refused(`${name} got unexpected arguments: ${extra}`, commandHelp(name, command));
+  const args = parsed.flags.rest;
+  if (args.length > command.wordsMax) {
+    const extraArgs = args.slice(command.wordsMax).join(' ');
+    return usageError(
+      `${name} got unexpected arguments: ${extraArgs}`,
+      formatCommandHelp(name, command),
+    );
   }
-  if (name !== 'help') return { kind: 'run', command: name, words, options: values };
-  const [topic] = words;
-  if (topic === undefined) return told(globalHelp());
-  const asked = commands.get(topic);
-  if (asked !== undefined) return told(commandHelp(topic, asked));
-  return { ...told(`Unrecognized command: ${topic}\n`), code: 1 };
+  if (name !== 'help') return { kind: 'run', command: name, words: args, options: values };
+  const [topic] = args;
+  if (topic === undefined) return exitWithOutput(formatGlobalHelp());
+  const topicCommand = commands.get(topic);
+  if (topicCommand !== undefined) return exitWithOutput(formatCommandHelp(topic, topicCommand));
+  return { ...exitWithOutput(`Unrecognized command: ${topic}\n`), code: 1 };
 }
 
-function told(stdout: string): Reading & { readonly kind: 'exit' } {
+function exitWithOutput(stdout: string): Reading & { readonly kind: 'exit' } {
   return { kind: 'exit', code: 0, stdout, stderr: '' };
 }
 
-function refused(problem: string, help: string): Reading {
+function usageError(problem: string, help: string): Reading {
   return { kind: 'exit', code: 2, stdout: '', stderr: `${problem}\n${help}` };
 }
 
-function globalHelp(): string {
+function formatGlobalHelp(): string {
   const rows = [...commands].map(([name, { summary }]) => [name, summary] as const);
   return (
     'NAME:\n\tlocksmithctl - manage the reboot lock of a cluster\n\n' +
@@ -78,10 +83,13 @@ function globalHelp(): string {
   );
 }
 
-function commandHelp(name: string, { summary, description, words }: Command): string {
+function formatCommandHelp(
+  name: string,
+  { summary, description, words: argsUsage }: Command,
+): string {
   return (
     `NAME:\n\t${name} - ${summary}\n\n` +
-    `USAGE:\n\t${['locksmithctl [global options]', name, words].join(' ').trimEnd()}\n\n` +
+    `USAGE:\n\t${['locksmithctl [global options]', name, argsUsage].join(' ').trimEnd()}\n\n` +
     `DESCRIPTION:\n\t${description.replaceAll('\n', '\n\t')}\n\n` +
     'Global options: locksmithctl help\n'
   );

@@ -3,7 +3,7 @@ import { errorMessage, escapeControls, shellWord } from '@corral/kit';
 import type { LockStatus } from '../reboot-lock.js';
 import type { Context } from './context.js';
 
-const longMs = 30 * 60_000;
+const longHeldMs = 30 * 60_000;
 
 /** Each command's error message prefix, used when it fails to read or change the lock. */
 export const failures: Readonly<Record<string, string>> = {
@@ -22,13 +22,13 @@ export async function status(context: Context): Promise<number> {
   const ids = holders.map(({ id }) => `${escapeControls(id)}\n`);
   if (ids.length > 0) stdout(`\nMACHINE ID\n${ids.join('')}`);
   // Print the notes to stderr, because scripts read one ID per line from stdout.
-  for (const holder of holders) stderr(noteLine(holder, context));
+  for (const holder of holders) stderr(formatHolderNote(holder, context));
   if (problem === undefined) return 0;
   stderr(`${problem}\n`);
   return 1;
 }
 
-function noteLine(
+function formatHolderNote(
   { id, note }: LockStatus['holders'][number],
   { clock, group }: Pick<Context, 'clock' | 'group'>,
 ): string {
@@ -36,29 +36,35 @@ function noteLine(
   const ageMs = Math.max(0, clock.wallTime() - note.since);
   const minutes = Math.floor(ageMs / 60_000);
   const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
-  const options = group === '' ? '' : ` -group ${shellWord(group)}`;
-  const cure = `. If it does not come back: locksmithctl${options} unlock ${shellWord(id)}`;
-  const line = `${id} has held the lock for ${age}: ${note.reason}${ageMs < longMs ? '' : cure}`;
+  const groupFlag = group === '' ? '' : ` -group ${shellWord(group)}`;
+  const unlockHint = `. If it does not come back: locksmithctl${groupFlag} unlock ${shellWord(id)}`;
+  const line = `${id} has held the lock for ${age}: ${note.reason}${ageMs < longHeldMs ? '' : unlockHint}`;
   return `${escapeControls(line)}\n`;
 }
 
 export async function lock(context: Context): Promise<number> {
-  const id = machineOf(context);
+  const id = resolveMachineId(context);
   if (id === undefined) return 1;
-  return (await take(id, 'locksmithctl lock', context)) === undefined ? 1 : 0;
+  return (await acquire(id, 'locksmithctl lock', context)) === undefined ? 1 : 0;
 }
 
 export async function unlock(context: Context): Promise<number> {
-  const id = machineOf(context);
+  const id = resolveMachineId(context);
   if (id === undefined) return 1;
   if (await context.lock.unlock(id, { signal: context.signal })) return 0;
   context.stderr('Error unlocking: holder does not exist\n');
   return 1;
 }
 
-export async function setMax({ lock, signal, words, stdout, stderr }: Context): Promise<number> {
-  const [text = ''] = words;
-  if (words.length !== 1) {
+export async function setMax({
+  lock,
+  signal,
+  words: args,
+  stdout,
+  stderr,
+}: Context): Promise<number> {
+  const [text = ''] = args;
+  if (args.length !== 1) {
     stderr('New maximum value must be set.\n');
     return 1;
   }
@@ -67,8 +73,8 @@ export async function setMax({ lock, signal, words, stdout, stderr }: Context): 
     stderr(`Invalid maximum value: ${text}\n`);
     return 1;
   }
-  const before = await lock.setMax(max, { signal });
-  stdout(`Old-Max: ${before}\nMax: ${max}\n`);
+  const previousMax = await lock.setMax(max, { signal });
+  stdout(`Old-Max: ${previousMax}\nMax: ${max}\n`);
   return 0;
 }
 
@@ -78,10 +84,10 @@ export async function reboot(context: Context): Promise<number> {
     stderr('Must be root to initiate reboot.\n');
     return 1;
   }
-  const id = machineOf(context);
+  const id = resolveMachineId(context);
   if (id === undefined) return 1;
-  const taken = await take(id, 'locksmithctl reboot', context);
-  if (taken === undefined) return 1;
+  const outcome = await acquire(id, 'locksmithctl reboot', context);
+  if (outcome === undefined) return 1;
   const problem = signal.aborted
     ? 'interrupted'
     : await runProgram(['systemctl', 'reboot']).then(
@@ -91,38 +97,38 @@ export async function reboot(context: Context): Promise<number> {
   if (problem === undefined) return 0;
   stderr(`Error rebooting: ${problem}\n`);
   // The lock was already held before this command, possibly for a good reason, so keep it.
-  if (taken === 'held') return 1;
-  const [kept] = await Promise.allSettled([context.lock.unlock(id)]);
+  if (outcome === 'held') return 1;
+  const [unlockResult] = await Promise.allSettled([context.lock.unlock(id)]);
   stderr(
-    kept.status === 'fulfilled'
+    unlockResult.status === 'fulfilled'
       ? 'The lock was released.\n'
-      : `This machine still holds the lock: ${errorMessage(kept.reason)}\n`,
+      : `This machine still holds the lock: ${errorMessage(unlockResult.reason)}\n`,
   );
   return 1;
 }
 
 /** Prints an error and returns undefined if no slot is free. */
-async function take(
+async function acquire(
   id: string,
   reason: string,
   { lock, signal, stderr }: Context,
 ): Promise<'taken' | 'held' | undefined> {
-  const locked = await lock.lock(id, reason, { signal });
-  if (locked.kind === 'full') {
-    stderr(`Error locking: semaphore is at ${locked.available}\n`);
+  const result = await lock.lock(id, reason, { signal });
+  if (result.kind === 'full') {
+    stderr(`Error locking: semaphore is at ${result.available}\n`);
     return undefined;
   }
-  if (locked.kind === 'held') stderr(`${escapeControls(id)} already holds the lock.\n`);
-  return locked.kind;
+  if (result.kind === 'held') stderr(`${escapeControls(id)} already holds the lock.\n`);
+  return result.kind;
 }
 
 /**
  * Returns the machine ID from the arguments, or else this machine's. Prints an error and returns
  * undefined if there is none.
  */
-function machineOf({ words, machineId, stderr }: Context): string | undefined {
-  const id = words[0] ?? machineId() ?? '';
+function resolveMachineId({ words: args, machineId, stderr }: Context): string | undefined {
+  const id = args[0] ?? machineId() ?? '';
   if (id !== '') return id;
-  stderr(words.length > 0 ? 'The machine-id is empty\n' : 'Cannot read machine-id\n');
+  stderr(args.length > 0 ? 'The machine-id is empty\n' : 'Cannot read machine-id\n');
   return undefined;
 }

@@ -15,7 +15,7 @@ export type Io = {
   /** Returns undefined if the machine has no ID. */
   readonly machineId: () => string | undefined;
   /** Runs a program with inherited stdio and resolves to its exit code. Rejects if it cannot be started. */
-  readonly runProgram: (words: readonly string[]) => Promise<number>;
+  readonly runProgram: (args: readonly string[]) => Promise<number>;
 };
 
 export type Context = Io & {

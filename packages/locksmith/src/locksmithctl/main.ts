@@ -4,8 +4,8 @@ import { exitCodeOf, ownMachineId, randomPrng, systemClock } from '@corral/kit';
 import { updateStatusFile } from '../update-status.js';
 import { runLocksmithctl } from './run.js';
 
-const interrupted = new AbortController();
-process.once('SIGINT', () => interrupted.abort(new Error('interrupted')));
+const interruptController = new AbortController();
+process.once('SIGINT', () => interruptController.abort(new Error('interrupted')));
 
 process.exitCode = await runLocksmithctl(process.argv.slice(2), {
   stdout: (text) => void process.stdout.write(text),
@@ -13,9 +13,9 @@ process.exitCode = await runLocksmithctl(process.argv.slice(2), {
   environment: process.env,
   clock: systemClock,
   prng: randomPrng(),
-  signal: interrupted.signal,
+  signal: interruptController.signal,
   isRoot: process.geteuid?.() === 0,
   statusFile: updateStatusFile,
   machineId: ownMachineId,
-  runProgram: ([name = '', ...words]) => exitCodeOf(spawn(name, words, { stdio: 'inherit' }), name),
+  runProgram: ([name = '', ...args]) => exitCodeOf(spawn(name, args, { stdio: 'inherit' }), name),
 });

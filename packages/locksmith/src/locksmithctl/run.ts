@@ -10,7 +10,7 @@ import type { Reading } from './command-line.js';
 import { failures, lock, reboot, setMax, status, unlock } from './commands.js';
 import type { Context, Io } from './context.js';
 
-const runs: Readonly<Record<string, (context: Context) => Promise<number>>> = {
+const handlers: Readonly<Record<string, (context: Context) => Promise<number>>> = {
   lock,
   reboot,
   'set-max': setMax,
@@ -20,42 +20,47 @@ const runs: Readonly<Record<string, (context: Context) => Promise<number>>> = {
 
 /** Runs a command line and returns its exit code. Never rejects. */
 export async function runLocksmithctl(args: readonly string[], io: Io): Promise<number> {
-  const line = readCommandLine(args, io.environment);
-  if (line.kind === 'exit') {
-    io.stdout(line.stdout);
-    io.stderr(line.stderr);
-    return line.code;
+  const commandLine = readCommandLine(args, io.environment);
+  if (commandLine.kind === 'exit') {
+    io.stdout(commandLine.stdout);
+    io.stderr(commandLine.stderr);
+    return commandLine.code;
   }
   try {
-    return await runCommand(line, io);
+    return await runCommand(commandLine, io);
   } catch (error) {
     if (io.signal.aborted) return 130;
-    io.stderr(`${problemOf(error, line.command)}\n`);
+    io.stderr(`${formatError(error, commandLine.command)}\n`);
     return 1;
   }
 }
 
 async function runCommand(
-  { command, words, options }: Extract<Reading, { readonly kind: 'run' }>,
+  { command, words: args, options }: Extract<Reading, { readonly kind: 'run' }>,
   io: Io,
 ): Promise<number> {
-  const run = runs[command];
-  if (run === undefined) {
+  const handler = handlers[command];
+  if (handler === undefined) {
     saveStatus(io.statusFile, { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' });
     return 0;
   }
   const group = options.get('group') ?? '';
   const etcd = connect(options, io);
   try {
-    return await run({ ...io, words, group, lock: new RebootLock({ ...io, etcd, group }) });
+    return await handler({
+      ...io,
+      words: args,
+      group,
+      lock: new RebootLock({ ...io, etcd, group }),
+    });
   } finally {
     etcd.close();
   }
 }
 
-function problemOf(error: unknown, command: string): string {
-  const connection = connectionProblem(error);
-  if (connection !== undefined) return `Error initializing etcd client: ${connection}`;
+function formatError(error: unknown, command: string): string {
+  const connectionError = connectionProblem(error);
+  if (connectionError !== undefined) return `Error initializing etcd client: ${connectionError}`;
   // This message is already a complete sentence, so it needs no prefix.
   if (error instanceof LocksmithError && error.code === 'E_LOCK_VALUE') return error.message;
   return `${failures[command] ?? 'Error'}: ${errorMessage(error)}`;

@@ -13,33 +13,33 @@ export type CoordinatorState = 'starting' | 'running' | 'reboot-planned' | 'rebo
 export class Coordinator {
   readonly #file: string;
   readonly #strategy: string;
-  readonly #claim: Server;
+  readonly #server: Server;
 
   /**
    * Becomes the only coordinator for `dir`. Rejects with LocksmithError (E_COORDINATOR) if another
    * one is running.
    */
-  static async claim(folder: string, strategy: string): Promise<Coordinator> {
-    mkdirSync(folder, { recursive: true });
+  static async claim(dir: string, strategy: string): Promise<Coordinator> {
+    mkdirSync(dir, { recursive: true });
     // Use a listening socket as the lock. Unlike a PID file, it is reliably detected as stale after
     // a crash.
-    const path = join(folder, 'coordinator.sock');
+    const path = join(dir, 'coordinator.sock');
     const server = await listen(path).catch(async (error: unknown) => {
       if (systemErrorCode(error) !== 'EADDRINUSE') throw error;
-      if (await answers(path)) {
+      if (await isListening(path)) {
         const message = "unable to become 'update coordinator': another locksmithd is running";
         throw new LocksmithError('E_COORDINATOR', message);
       }
       rmSync(path);
       return listen(path);
     });
-    return new Coordinator(folder, strategy, server);
+    return new Coordinator(dir, strategy, server);
   }
 
-  private constructor(folder: string, strategy: string, claim: Server) {
-    this.#file = join(folder, 'coordinator.conf');
+  private constructor(dir: string, strategy: string, server: Server) {
+    this.#file = join(dir, 'coordinator.conf');
     this.#strategy = strategy;
-    this.#claim = claim;
+    this.#server = server;
     this.tell('starting');
   }
 
@@ -49,7 +49,7 @@ export class Coordinator {
 
   /** Lets another process become the coordinator. The state file is left in place. */
   close(): void {
-    this.#claim.close();
+    this.#server.close();
   }
 }
 
@@ -61,7 +61,7 @@ function listen(path: string): Promise<Server> {
   });
 }
 
-function answers(path: string): Promise<boolean> {
+function isListening(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
     socket.once('connect', () => {

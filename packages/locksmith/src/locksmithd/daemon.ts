@@ -21,10 +21,10 @@ export type DaemonOptions = TurnOptions & {
   readonly onState: (state: CoordinatorState) => void;
 };
 
-const loginsMs = 5 * 60_000;
+const loginGraceMs = 5 * 60_000;
 const retryMs = 5 * 60_000;
 /** If the machine is still up after this long, the reboot has failed. */
-const rebootMs = 7 * 24 * 3_600_000;
+const rebootTimeoutMs = 7 * 24 * 3_600_000;
 
 /**
  * Resolves if the machine was told to reboot but did not, and rejects when the signal aborts.
@@ -32,16 +32,16 @@ const rebootMs = 7 * 24 * 3_600_000;
  */
 export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Promise<void> {
   const { updates, machine, clock, logger, onState } = options;
-  const turn = new Turn(options);
+  const slot = new Turn(options);
   let isRebooting = false;
   try {
     for (;;) {
       onState('running');
       // First release the lock from before the last reboot, because other machines are waiting for it.
-      await turn.release(signal);
+      await slot.release(signal);
       await updates.until(needsReboot, signal);
       onState('reboot-planned');
-      if (!(await prepare(options, turn, signal))) {
+      if (!(await waitUntilReadyToReboot(options, slot, signal))) {
         logger.info('A reboot is no longer needed.');
         continue;
       }
@@ -52,49 +52,49 @@ export async function runDaemon(options: DaemonOptions, signal: AbortSignal): Pr
       // success.
       if (problem === undefined || signal.aborted) {
         logger.info('Reboot sent. Going to sleep.');
-        await clock.sleep(rebootMs, { signal });
+        await clock.sleep(rebootTimeoutMs, { signal });
         return;
       }
       isRebooting = false;
       logger.error(`Failed to reboot: ${problem}. Retrying in ${goDuration(retryMs)}.`);
-      await turn.release(signal);
+      await slot.release(signal);
       await clock.sleep(retryMs, { signal });
     }
   } finally {
-    if (!isRebooting) await turn.leave();
+    if (!isRebooting) await slot.leave();
   }
 }
 
 /** Waits for a reboot slot and warns logged-in users. Returns false if the update was canceled in the meantime. */
-async function prepare(
+async function waitUntilReadyToReboot(
   { updates, machine, clock, logger }: DaemonOptions,
-  turn: Turn,
+  slot: Turn,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const over = new AbortController();
-  const takenBack = new AbortController();
-  const either = AbortSignal.any([signal, takenBack.signal]);
+  const finished = new AbortController();
+  const updateCanceled = new AbortController();
+  const abortSignal = AbortSignal.any([signal, updateCanceled.signal]);
   void updates
-    .until((operation) => !needsReboot(operation), AbortSignal.any([signal, over.signal]))
+    .until((operation) => !needsReboot(operation), AbortSignal.any([signal, finished.signal]))
     .then(
-      () => takenBack.abort(),
+      () => updateCanceled.abort(),
       () => undefined,
     );
   try {
     // The reboot window may close during the grace period for logged-in users.
     do {
-      await turn.take(either);
-      if (await machine.warnLogins(`System reboot in ${loginsMs / 60_000} minutes!`)) {
-        logger.info(`Logins detected, delaying reboot for ${loginsMs / 60_000} minutes.`);
-        await clock.sleep(loginsMs, { signal: either });
+      await slot.take(abortSignal);
+      if (await machine.warnLogins(`System reboot in ${loginGraceMs / 60_000} minutes!`)) {
+        logger.info(`Logins detected, delaying reboot for ${loginGraceMs / 60_000} minutes.`);
+        await clock.sleep(loginGraceMs, { signal: abortSignal });
       }
-    } while (!turn.isInWindow());
-    either.throwIfAborted();
+    } while (!slot.isInWindow());
+    abortSignal.throwIfAborted();
     return true;
   } catch (error) {
-    if (signal.aborted || !takenBack.signal.aborted) throw error;
+    if (signal.aborted || !updateCanceled.signal.aborted) throw error;
     return false;
   } finally {
-    over.abort();
+    finished.abort();
   }
 }

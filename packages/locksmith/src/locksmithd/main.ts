@@ -6,18 +6,18 @@ import { updateStatusFile } from '../update-status.js';
 import type { Machine } from './daemon.js';
 import { runLocksmithd } from './run.js';
 
-const run = promisify(execFile);
-const stopped = new AbortController();
+const execFileAsync = promisify(execFile);
+const stopController = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM'] as const) {
-  process.once(name, () => stopped.abort(new Error(name)));
+  process.once(name, () => stopController.abort(new Error(name)));
 }
 
 const machine: Machine = {
   async warnLogins(message) {
     // If `who` is not installed, assume that there is nobody to warn.
-    const { stdout } = await run('who').catch(() => ({ stdout: '' }));
+    const { stdout } = await execFileAsync('who').catch(() => ({ stdout: '' }));
     if (stdout.trim() === '') return false;
-    await run('wall', [message]).catch(() => undefined);
+    await execFileAsync('wall', [message]).catch(() => undefined);
     return true;
   },
   async reboot() {
@@ -35,7 +35,7 @@ process.exitCode = await runLocksmithd(process.argv.slice(2), {
   environment: process.env,
   clock: systemClock,
   prng: randomPrng(),
-  signal: stopped.signal,
+  signal: stopController.signal,
   machine,
   machineId: ownMachineId,
   statusFile: updateStatusFile,

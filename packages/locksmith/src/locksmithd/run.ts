@@ -30,23 +30,23 @@ export type Io = Means &
     readonly statusFile: string;
   };
 
-const askMs = 10_000;
+const etcdPollIntervalMs = 10_000;
 
 /** Returns the exit code. Never rejects. */
 export async function runLocksmithd(args: readonly string[], io: Io): Promise<number> {
   const { logger, signal } = io;
   try {
-    const read = readSettings(args, io.environment);
-    if (read.kind === 'exit') {
-      io.stdout(read.stdout);
-      io.stderr(read.stderr);
-      return read.code;
+    const parsed = readSettings(args, io.environment);
+    if (parsed.kind === 'exit') {
+      io.stdout(parsed.stdout);
+      io.stderr(parsed.stderr);
+      return parsed.code;
     }
-    if (read.settings.strategy === 'off') {
+    if (parsed.settings.strategy === 'off') {
       logger.info('Reboot strategy is "off" - locksmithd is exiting.');
       return 0;
     }
-    await run(read.settings, io);
+    await run(parsed.settings, io);
     logger.error('Tried to reboot but did not!');
     return 1;
   } catch (error) {
@@ -54,15 +54,15 @@ export async function runLocksmithd(args: readonly string[], io: Io): Promise<nu
       logger.info('Received interrupt/termination signal - locksmithd is exiting.');
       return 0;
     }
-    const isTls = error instanceof TlsFilesError;
-    logger.error(`${isTls ? 'Failed to set up lock: ' : ''}${errorMessage(error)}`);
+    const isTlsError = error instanceof TlsFilesError;
+    logger.error(`${isTlsError ? 'Failed to set up lock: ' : ''}${errorMessage(error)}`);
     return 1;
   }
 }
 
 async function run({ strategy, window, options }: Settings, io: Io): Promise<void> {
   const { clock, logger, signal, machine, statusFile } = io;
-  tellWindow(window, io);
+  logWindow(window, io);
   const coordinator = await Coordinator.claim(dirname(statusFile), strategy);
   let etcd: EtcdClient | undefined;
   try {
@@ -72,9 +72,11 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
     const endpoints = etcd?.endpoints.map(withoutPassword);
     const group = options.get('group') ?? '';
     logger.info('locksmithd starting', { strategy, endpoints, group });
-    const asked = etcd && new RebootLock({ ...io, etcd, group });
-    const hasLock = strategy === 'etcd-lock' || (asked && (await findsStore(asked, updates, io)));
-    const lock = hasLock ? asked : undefined;
+    const candidateLock = etcd && new RebootLock({ ...io, etcd, group });
+    const useLock =
+      strategy === 'etcd-lock' ||
+      (candidateLock && (await waitForEtcd(candidateLock, updates, io)));
+    const lock = useLock ? candidateLock : undefined;
     const machineId = io.machineId() ?? '';
     if (lock && machineId === '') throw new Error('Failed to set up lock: Cannot read machine-id');
     const onState = coordinator.tell.bind(coordinator);
@@ -86,7 +88,7 @@ async function run({ strategy, window, options }: Settings, io: Io): Promise<voi
 }
 
 /** For the `best-effort` strategy. Returns false if etcd has not responded by the time an update needs a reboot. */
-async function findsStore(lock: RebootLock, updates: Updates, io: Io): Promise<boolean> {
+async function waitForEtcd(lock: RebootLock, updates: Updates, io: Io): Promise<boolean> {
   const { clock, logger, signal } = io;
   logger.warn('Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"');
   for (;;) {
@@ -97,11 +99,11 @@ async function findsStore(lock: RebootLock, updates: Updates, io: Io): Promise<b
       logger.warn(`Rebooting without the lock: ${problem}`);
       return false;
     }
-    await clock.sleep(askMs, { signal });
+    await clock.sleep(etcdPollIntervalMs, { signal });
   }
 }
 
-function tellWindow(window: RebootWindow | undefined, { clock, logger }: Io): void {
+function logWindow(window: RebootWindow | undefined, { clock, logger }: Io): void {
   if (window === undefined) {
     logger.info('No configured reboot window');
     return;

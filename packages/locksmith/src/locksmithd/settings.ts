@@ -18,7 +18,7 @@ export type Settings = {
   readonly options: Options;
 };
 
-export type Reading =
+export type SettingsResult =
   | { readonly kind: 'run'; readonly settings: Settings }
   | {
       readonly kind: 'exit';
@@ -30,36 +30,38 @@ export type Reading =
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Throws LocksmithError (E_STRATEGY or E_REBOOT_WINDOW). */
-export function readSettings(args: readonly string[], environment: Environment): Reading {
-  const read = readOptions(args, environment, 'LOCKSMITHD');
-  if (read.kind === 'help') return { kind: 'exit', code: 0, stdout: usage(), stderr: '' };
-  if (read.kind === 'refused') return refused(read.problem);
-  const { options, rest } = read;
+export function readSettings(args: readonly string[], environment: Environment): SettingsResult {
+  const parsed = readOptions(args, environment, 'LOCKSMITHD');
+  if (parsed.kind === 'help') return { kind: 'exit', code: 0, stdout: usage(), stderr: '' };
+  if (parsed.kind === 'refused') return usageError(parsed.problem);
+  const { options, rest } = parsed;
   if (options.has('version')) {
     return { kind: 'exit', code: 0, stdout: `locksmithd version ${version}\n`, stderr: '' };
   }
-  if (rest.length > 0) return refused(`locksmithd does not accept arguments: ${rest.join(' ')}`);
-  const strategy = strategyOf(environment['REBOOT_STRATEGY'] || 'reboot');
-  const inWindow = (part: string): string =>
-    environment[`LOCKSMITHD_REBOOT_WINDOW_${part}`] || environment[`REBOOT_WINDOW_${part}`] || '';
+  if (rest.length > 0) return usageError(`locksmithd does not accept arguments: ${rest.join(' ')}`);
+  const strategy = parseStrategy(environment['REBOOT_STRATEGY'] || 'reboot');
+  const windowVariable = (suffix: string): string =>
+    environment[`LOCKSMITHD_REBOOT_WINDOW_${suffix}`] ||
+    environment[`REBOOT_WINDOW_${suffix}`] ||
+    '';
   const window =
-    strategy === 'off' ? undefined : parseWindow(inWindow('START'), inWindow('LENGTH'));
+    strategy === 'off' ? undefined : parseWindow(windowVariable('START'), windowVariable('LENGTH'));
   return { kind: 'run', settings: { strategy, window, options } };
 }
 
-function strategyOf(text: string): Strategy {
-  const known = strategies.find((one) => one === text);
-  if (known !== undefined) return known;
+function parseStrategy(text: string): Strategy {
+  const strategy = strategies.find((candidate) => candidate === text);
+  if (strategy !== undefined) return strategy;
   const hint = 'Set REBOOT_STRATEGY to reboot, etcd-lock or off';
   throw new LocksmithError('E_STRATEGY', `unknown strategy: ${text}. ${hint}`);
 }
 
-function refused(problem: string): Reading {
+function usageError(problem: string): SettingsResult {
   return { kind: 'exit', code: 2, stdout: '', stderr: `${problem}\n${usage()}` };
 }
 
 function usage(): string {
-  const more = [
+  const variableRows = [
     ['REBOOT_STRATEGY', 'reboot (default), etcd-lock to acquire the reboot lock first, or off'],
     ['REBOOT_WINDOW_START', 'start of the reboot window, such as 14:00 or "Thu 23:00"'],
     ['REBOOT_WINDOW_LENGTH', 'length of the reboot window, such as 1h30m'],
@@ -68,6 +70,6 @@ function usage(): string {
     'NAME:\n\tlocksmithd - reboot this machine when an update requires it\n\n' +
     `VERSION:\n\t${version}\n\n` +
     `OPTIONS:\n${helpColumns('\t', optionRows('LOCKSMITHD'))}\n` +
-    `VARIABLES:\n${helpColumns('\t', more)}`
+    `VARIABLES:\n${helpColumns('\t', variableRows)}`
   );
 }

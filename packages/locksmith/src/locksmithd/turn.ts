@@ -22,26 +22,26 @@ export class Turn {
    * Whether this machine may hold the lock. Initially true, because it may have acquired the lock
    * before the last reboot.
    */
-  #mayHold: boolean;
-  #complaint = '';
+  #mayHoldLock: boolean;
+  #lastWarning = '';
 
   constructor(options: TurnOptions) {
     this.#options = options;
-    this.#mayHold = options.lock !== undefined;
+    this.#mayHoldLock = options.lock !== undefined;
   }
 
   /** Resolves when the machine may reboot. */
   async take(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    let pauses = newPauses();
+    let retryDelays = createBackoff();
     for (;;) {
-      const waitMs = this.#msToWindow();
+      const waitMs = this.#msUntilWindow();
       if (waitMs > 0) {
         await this.release(signal);
         logger.info(`Waiting for ${goDuration(waitMs)} to reboot.`);
         await clock.sleep(waitMs, { signal });
-        pauses = newPauses();
-      } else if (await this.#lock(pauses, signal)) {
+        retryDelays = createBackoff();
+      } else if (await this.#tryLock(retryDelays, signal)) {
         // The window may have closed while the lock request was in flight.
         if (this.isInWindow()) return;
       }
@@ -49,17 +49,21 @@ export class Turn {
   }
 
   isInWindow(): boolean {
-    return this.#msToWindow() <= 0;
+    return this.#msUntilWindow() <= 0;
   }
 
   /** Releases the lock, retrying until it succeeds. */
   async release(signal: AbortSignal): Promise<void> {
-    const pauses = newPauses();
-    while (this.#mayHold) {
+    const retryDelays = createBackoff();
+    while (this.#mayHoldLock) {
       const problem = await this.#releaseOnce(signal);
       signal.throwIfAborted();
       if (problem !== undefined) {
-        await this.#pause(`Unlocking old locks failed: ${problem}`, pauses.next(), signal);
+        await this.#warnAndSleep(
+          `Unlocking old locks failed: ${problem}`,
+          retryDelays.next(),
+          signal,
+        );
       }
     }
   }
@@ -73,86 +77,93 @@ export class Turn {
 
   async #releaseOnce(signal?: AbortSignal): Promise<string | undefined> {
     const { lock, machineId, logger } = this.#options;
-    if (lock === undefined || !this.#mayHold) return undefined;
+    if (lock === undefined || !this.#mayHoldLock) return undefined;
     try {
-      const other = await this.#otherHolder(lock, signal);
-      if (other !== undefined) logger.info(`${other} holds the lock for this machine`);
+      const owner = await this.#findOwningProgram(lock, signal);
+      if (owner !== undefined) logger.info(`${owner} holds the lock for this machine`);
       else if (await lock.unlock(machineId, { signal })) {
         logger.info('Unlocked existing lock for this machine');
       }
-      this.#mayHold = false;
-      this.#complaint = '';
+      this.#mayHoldLock = false;
+      this.#lastWarning = '';
       return undefined;
     } catch (error) {
-      return reasonOf(error);
+      return describeError(error);
     }
   }
 
   /** Returns the name of another program that acquired the lock for this machine and will release it, if any. */
-  async #otherHolder(lock: RebootLock, signal?: AbortSignal): Promise<string | undefined> {
+  async #findOwningProgram(lock: RebootLock, signal?: AbortSignal): Promise<string | undefined> {
     const { holders } = await lock.status({ signal });
     return holders.find(({ id }) => id === this.#options.machineId)?.note?.releasedBy;
   }
 
   /** Makes one attempt to acquire the lock. On failure, waits until it is time to retry and returns false. */
-  async #lock(pauses: Pauses, signal: AbortSignal): Promise<boolean> {
+  async #tryLock(retryDelays: Backoff, signal: AbortSignal): Promise<boolean> {
     const { lock, machineId } = this.#options;
     if (lock === undefined) return true;
-    this.#mayHold = true;
-    let locked: Locked;
-    let other: string | undefined;
+    this.#mayHoldLock = true;
+    let result: Locked;
+    let owner: string | undefined;
     try {
-      locked = await lock.lock(machineId, 'locksmithd reboots it after an update', { signal });
-      if (locked.kind === 'held') other = await this.#otherHolder(lock, signal);
+      result = await lock.lock(machineId, 'locksmithd reboots it after an update', { signal });
+      if (result.kind === 'held') owner = await this.#findOwningProgram(lock, signal);
     } catch (error) {
       signal.throwIfAborted();
-      await this.#pause(`Failed to acquire lock: ${reasonOf(error)}`, pauses.next(), signal);
+      await this.#warnAndSleep(
+        `Failed to acquire lock: ${describeError(error)}`,
+        retryDelays.next(),
+        signal,
+      );
       return false;
     }
-    if (locked.kind !== 'full' && other === undefined) return true;
-    this.#mayHold = false;
-    if (locked.kind !== 'full') {
-      const problem = `Failed to acquire lock: ${other} holds it for this machine`;
-      await this.#pause(problem, pauses.next(), signal);
+    if (result.kind !== 'full' && owner === undefined) return true;
+    this.#mayHoldLock = false;
+    if (result.kind !== 'full') {
+      const problem = `Failed to acquire lock: ${owner} holds it for this machine`;
+      await this.#warnAndSleep(problem, retryDelays.next(), signal);
       return false;
     }
-    const over = new AbortController();
-    const both = AbortSignal.any([signal, over.signal]);
-    const problem = `Failed to acquire lock: semaphore is at ${locked.available}`;
-    const freed = lock.changed(locked, { signal: both });
+    const finished = new AbortController();
+    const waitSignal = AbortSignal.any([signal, finished.signal]);
+    const problem = `Failed to acquire lock: semaphore is at ${result.available}`;
+    const lockChanged = lock.changed(result, { signal: waitSignal });
     // If the watch fails, retry after the delay alone.
-    await Promise.any([this.#pause(problem, pauses.next(), both), freed]).catch(() => undefined);
-    over.abort();
+    await Promise.any([
+      this.#warnAndSleep(problem, retryDelays.next(), waitSignal),
+      lockChanged,
+    ]).catch(() => undefined);
+    finished.abort();
     signal.throwIfAborted();
     return false;
   }
 
   /** Logs `problem` unless it repeats the previous one, then sleeps. */
-  async #pause(problem: string, waitMs: number, signal: AbortSignal): Promise<void> {
+  async #warnAndSleep(problem: string, waitMs: number, signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
     // Compare only the first line. The others list the endpoints, which fail in a different order
     // each time.
-    const [complaint = ''] = problem.split('\n');
-    if (complaint !== this.#complaint) {
+    const [firstLine = ''] = problem.split('\n');
+    if (firstLine !== this.#lastWarning) {
       logger.warn(`${problem}. Retrying in ${goDuration(waitMs)}.`);
     }
-    this.#complaint = complaint;
+    this.#lastWarning = firstLine;
     await clock.sleep(waitMs, { signal });
   }
 
-  #msToWindow(): number {
+  #msUntilWindow(): number {
     const { window, clock } = this.#options;
     return window === undefined ? 0 : currentOrNext(window, clock).begin - clock.wallTime();
   }
 }
 
-type Pauses = ReturnType<typeof newPauses>;
+type Backoff = ReturnType<typeof createBackoff>;
 
-function newPauses(): ReturnType<typeof backoff> {
+function createBackoff(): ReturnType<typeof backoff> {
   return backoff({ firstMs: 10_000, maxMs: 300_000 });
 }
 
 /** For connection errors, includes the endpoints that were tried. */
-function reasonOf(error: unknown): string {
+function describeError(error: unknown): string {
   return connectionProblem(error) ?? errorMessage(error);
 }

@@ -15,20 +15,20 @@ type Operation = UpdateStatus['operation'];
 export interface Updates {
   now(): Operation;
   /** Resolves once the current operation satisfies `predicate`. Rejects when the signal aborts. */
-  until(isWanted: (operation: Operation) => boolean, signal: AbortSignal): Promise<void>;
+  until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void>;
 }
 
 export function needsReboot(operation: Operation): boolean {
   return operation === 'UPDATE_STATUS_UPDATED_NEED_REBOOT';
 }
 
-const lookMs = 10_000;
+const pollIntervalMs = 10_000;
 
 export class UpdateFile implements Updates {
   readonly #path: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  #told = '';
+  #lastLogged = '';
 
   constructor(options: { readonly path: string; readonly clock: Clock; readonly logger: Logger }) {
     this.#path = options.path;
@@ -40,48 +40,48 @@ export class UpdateFile implements Updates {
   now(): Operation {
     try {
       const { operation, newVersion } = loadStatus(this.#path);
-      this.#tell('update status', { operation, newVersion });
+      this.#logIfChanged('update status', { operation, newVersion });
       return operation;
     } catch (error) {
-      this.#tell('Cannot get update engine status', { error: errorMessage(error) });
+      this.#logIfChanged('Cannot get update engine status', { error: errorMessage(error) });
       return idleUpdate.operation;
     }
   }
 
-  until(isWanted: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
+  until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      const end = (settle: () => void): void => {
+      const finish = (settle: () => void): void => {
         watcher?.close();
         timer.cancel();
         signal.removeEventListener('abort', onAbort);
         settle();
       };
-      const look = (): void => {
-        if (isWanted(this.now())) end(resolve);
+      const check = (): void => {
+        if (predicate(this.now())) finish(resolve);
       };
-      const onAbort = (): void => end(() => reject(signal.reason as Error));
-      const watcher = this.#watch(look);
-      const timer = this.#clock.every(lookMs, look);
+      const onAbort = (): void => finish(() => reject(signal.reason as Error));
+      const watcher = this.#watch(check);
+      const timer = this.#clock.every(pollIntervalMs, check);
       signal.addEventListener('abort', onAbort, { once: true });
       if (signal.aborted) onAbort();
-      else look();
+      else check();
     });
   }
 
-  #watch(look: () => void): FSWatcher | undefined {
-    const folder = dirname(this.#path);
+  #watch(check: () => void): FSWatcher | undefined {
+    const dir = dirname(this.#path);
     try {
-      mkdirSync(folder, { recursive: true });
-      return watch(folder, look).on('error', () => undefined);
+      mkdirSync(dir, { recursive: true });
+      return watch(dir, check).on('error', () => undefined);
     } catch {
       return undefined;
     }
   }
 
-  #tell(message: string, fields: Readonly<Record<string, string>>): void {
+  #logIfChanged(message: string, fields: Readonly<Record<string, string>>): void {
     const text = JSON.stringify(fields);
-    if (text === this.#told) return;
-    this.#told = text;
+    if (text === this.#lastLogged) return;
+    this.#lastLogged = text;
     this.#logger.info(message, fields);
   }
 }

@@ -32,12 +32,12 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
     return isHelp ? 0 : 2;
   }
   const { values, rest } = parsed.flags;
-  const isAsked = (name: string): boolean => !['false', undefined].includes(values.get(name));
+  const isSet = (name: string): boolean => !['false', undefined].includes(values.get(name));
   if (rest.length > 0) {
     io.stderr(`update_engine_client got unexpected arguments: ${rest.join(' ')}\n${usage}`);
     return 2;
   }
-  if (isAsked('update') || isAsked('check_for_update')) {
+  if (isSet('update') || isSet('check_for_update')) {
     io.stderr(
       'No update service runs on this node. To upgrade the nodes of a cluster, run ' +
         '"corral upgrade" on the machine that runs the cluster.\n',
@@ -45,8 +45,8 @@ export function runUpdateEngineClient(args: readonly string[], io: Io): number {
     return 1;
   }
   try {
-    if (isAsked('reset_status')) saveStatus(io.statusFile, idleUpdate);
-    if (isAsked('status')) io.stdout(updateStatusForm(loadStatus(io.statusFile)));
+    if (isSet('reset_status')) saveStatus(io.statusFile, idleUpdate);
+    if (isSet('status')) io.stdout(updateStatusForm(loadStatus(io.statusFile)));
   } catch (error) {
     io.stderr(`update_engine_client: ${errorMessage(error)}\n`);
     return 1;

@@ -9,33 +9,34 @@ import { live } from '../support/daemon.js';
 import type { Life } from '../support/daemon.js';
 import { key, useStore } from '../support/store.js';
 
-const store = useStore();
+const cluster = useStore();
 let lock: RebootLock;
 
 beforeEach(() => {
-  lock = new RebootLock({ etcd: store().client, clock: systemClock, prng: seededPrng(2) });
+  lock = new RebootLock({ etcd: cluster().client, clock: systemClock, prng: seededPrng(2) });
 });
 
-async function holders(): Promise<readonly string[]> {
+async function listHolders(): Promise<readonly string[]> {
   return (await lock.status()).holders.map(({ id }) => id);
 }
 
-function until(check: () => void | Promise<void>): Promise<void> {
+function waitFor(check: () => void | Promise<void>): Promise<void> {
   return vi.waitFor(check, { timeout: 10_000, interval: 5 });
 }
 
-const rebooted = (life: Life): Promise<void> => until(() => expect(life.reboots()).toBe(1));
-const full = 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.';
-const unlocked = 'Unlocked existing lock for this machine';
+const waitForReboot = (daemon: Life): Promise<void> =>
+  waitFor(() => expect(daemon.reboots()).toBe(1));
+const lockFullMessage = 'Failed to acquire lock: semaphore is at 0. Retrying in 10s.';
+const unlockedMessage = 'Unlocked existing lock for this machine';
 
 describe('locksmithd main loop', () => {
   it('releases the lock that the machine held before its reboot', async () => {
     await lock.lock('own', 'a reboot');
 
-    const { said } = live(store().client);
+    const { said: messages } = live(cluster().client);
 
-    await until(() => expect(said()).toEqual([unlocked]));
-    expect(await store().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
+    await waitFor(() => expect(messages()).toEqual([unlockedMessage]));
+    expect(await cluster().value(key)).toBe('{"semaphore":1,"max":1,"holders":[]}');
   });
 
   it('leaves the lock to the program that owns it, and reboots after its release', async () => {
@@ -43,212 +44,218 @@ describe('locksmithd main loop', () => {
     await lock.lock('own', 'a reboot');
     await lock.lock('own', 'an upgrade', { releasedBy: 'corral upgrade' });
 
-    const life = live(store().client);
-    const held = 'corral upgrade holds the lock for this machine';
-    await until(() => expect(life.said()).toEqual([held]));
-    life.updates.needReboot();
-    const waits = 'Failed to acquire lock: corral upgrade holds it for this machine';
-    await until(() => expect(life.said()).toEqual([held, `${waits}. Retrying in 10s.`]));
+    const daemon = live(cluster().client);
+    const heldMessage = 'corral upgrade holds the lock for this machine';
+    await waitFor(() => expect(daemon.said()).toEqual([heldMessage]));
+    daemon.updates.needReboot();
+    const waitingMessage = 'Failed to acquire lock: corral upgrade holds it for this machine';
+    await waitFor(() =>
+      expect(daemon.said()).toEqual([heldMessage, `${waitingMessage}. Retrying in 10s.`]),
+    );
 
-    expect([life.reboots(), await holders()]).toEqual([0, ['own']]);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['own']]);
     await lock.unlock('own');
-    await until(() => expect(life.clock.pendingTimers).toBe(1));
-    await life.clock.advance(10_000);
-    await rebooted(life);
+    await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
+    await daemon.clock.advance(10_000);
+    await waitForReboot(daemon);
   });
 
   it('reboots only once an update needs a reboot', async () => {
-    const life = live(store().client);
-    life.updates.change('UPDATE_STATUS_DOWNLOADING');
-    life.updates.change('UPDATE_STATUS_FINALIZING');
-    life.updates.change('UPDATE_STATUS_IDLE');
-    await life.clock.advance(3_600_000);
-    expect([life.reboots(), await holders()]).toEqual([0, []]);
+    const daemon = live(cluster().client);
+    daemon.updates.change('UPDATE_STATUS_DOWNLOADING');
+    daemon.updates.change('UPDATE_STATUS_FINALIZING');
+    daemon.updates.change('UPDATE_STATUS_IDLE');
+    await daemon.clock.advance(3_600_000);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
 
-    life.updates.needReboot();
-    await rebooted(life);
+    daemon.updates.needReboot();
+    await waitForReboot(daemon);
 
-    expect(life.states).toEqual(['running', 'reboot-planned', 'rebooting']);
-    expect(await holders()).toEqual(['own']);
-    await life.end();
-    expect(await holders()).toEqual(['own']);
+    expect(daemon.states).toEqual(['running', 'reboot-planned', 'rebooting']);
+    expect(await listHolders()).toEqual(['own']);
+    await daemon.end();
+    expect(await listHolders()).toEqual(['own']);
   });
 
   it('reboots without the lock if locking is disabled', async () => {
     await lock.lock('m1', 'a reboot');
-    const life = live(store().client, { isLocking: false });
+    const daemon = live(cluster().client, { isLocking: false });
 
-    life.updates.needReboot();
-    await rebooted(life);
+    daemon.updates.needReboot();
+    await waitForReboot(daemon);
 
-    expect(await holders()).toEqual(['m1']);
+    expect(await listHolders()).toEqual(['m1']);
   });
 
   it('waits for the lock, warns once, and reboots as soon as it is free', async () => {
     await lock.lock('m1', 'a reboot');
-    const life = live(store().client);
-    life.updates.needReboot();
-    await until(() => expect(life.said()).toEqual([full]));
-    const tries = vi.spyOn(store().client.keys, 'get');
-    onTestFinished(() => tries.mockRestore());
-    await life.clock.advance(10_000);
-    await until(() => expect(tries).toHaveBeenCalled());
+    const daemon = live(cluster().client);
+    daemon.updates.needReboot();
+    await waitFor(() => expect(daemon.said()).toEqual([lockFullMessage]));
+    const getSpy = vi.spyOn(cluster().client.keys, 'get');
+    onTestFinished(() => getSpy.mockRestore());
+    await daemon.clock.advance(10_000);
+    await waitFor(() => expect(getSpy).toHaveBeenCalled());
 
     // The clock is not advanced again, so only the watch can wake the daemon.
     await lock.unlock('m1');
-    await rebooted(life);
+    await waitForReboot(daemon);
 
-    expect(life.said()).toEqual([full, 'Reboot sent. Going to sleep.']);
+    expect(daemon.said()).toEqual([lockFullMessage, 'Reboot sent. Going to sleep.']);
   });
 
   it('reboots one machine at a time', async () => {
-    let away = 0;
-    let awayMax = 0;
+    let rebooting = 0;
+    let rebootingMax = 0;
     const start = (id: string): Life =>
-      live(store().client, {
+      live(cluster().client, {
         id,
         reboot: () => {
-          away += 1;
-          awayMax = Math.max(away, awayMax);
+          rebooting += 1;
+          rebootingMax = Math.max(rebooting, rebootingMax);
           return Promise.resolve();
         },
       });
     const ids = ['m1', 'm2', 'm3', 'm4'];
-    const lives = ids.map(start);
-    for (const { updates } of lives) updates.needReboot();
+    const daemons = ids.map(start);
+    for (const { updates } of daemons) updates.needReboot();
 
-    for (let turn = 0; turn < ids.length; turn += 1) {
-      await until(() => expect(away).toBe(1));
-      const [id = ''] = await holders();
-      const life = lives[ids.indexOf(id)];
-      await life?.end();
-      away = 0;
+    for (let round = 0; round < ids.length; round += 1) {
+      await waitFor(() => expect(rebooting).toBe(1));
+      const [id = ''] = await listHolders();
+      const daemon = daemons[ids.indexOf(id)];
+      await daemon?.end();
+      rebooting = 0;
       // The machine comes back up with no pending update.
       start(id);
     }
 
-    await until(async () => expect(await holders()).toEqual([]));
-    expect([awayMax, lives.map(({ reboots }) => reboots())]).toEqual([1, [1, 1, 1, 1]]);
+    await waitFor(async () => expect(await listHolders()).toEqual([]));
+    expect([rebootingMax, daemons.map(({ reboots }) => reboots())]).toEqual([1, [1, 1, 1, 1]]);
   });
 
   it('holds the lock and waits five minutes if a user is logged in', async () => {
-    const life = live(store().client, { hasLogins: true });
-    life.updates.needReboot();
-    await until(() =>
-      expect(life.said()).toEqual(['Logins detected, delaying reboot for 5 minutes.']),
+    const daemon = live(cluster().client, { hasLogins: true });
+    daemon.updates.needReboot();
+    await waitFor(() =>
+      expect(daemon.said()).toEqual(['Logins detected, delaying reboot for 5 minutes.']),
     );
 
-    await life.clock.advance(299_000);
-    expect([life.reboots(), await holders()]).toEqual([0, ['own']]);
-    await life.clock.advance(1_000);
+    await daemon.clock.advance(299_000);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, ['own']]);
+    await daemon.clock.advance(1_000);
 
-    await rebooted(life);
+    await waitForReboot(daemon);
   });
 
   it('releases the lock if the update is canceled or the daemon stops before the reboot', async () => {
-    const life = live(store().client, { hasLogins: true });
-    life.updates.needReboot();
-    await until(async () => expect(await holders()).toEqual(['own']));
+    const daemon = live(cluster().client, { hasLogins: true });
+    daemon.updates.needReboot();
+    await waitFor(async () => expect(await listHolders()).toEqual(['own']));
 
-    life.updates.change('UPDATE_STATUS_IDLE');
-    await until(async () => expect(await holders()).toEqual([]));
-    expect(life.said()).toContain('A reboot is no longer needed.');
-    life.updates.needReboot();
-    await until(async () => expect(await holders()).toEqual(['own']));
-    await life.end();
+    daemon.updates.change('UPDATE_STATUS_IDLE');
+    await waitFor(async () => expect(await listHolders()).toEqual([]));
+    expect(daemon.said()).toContain('A reboot is no longer needed.');
+    daemon.updates.needReboot();
+    await waitFor(async () => expect(await listHolders()).toEqual(['own']));
+    await daemon.end();
 
-    expect([life.reboots(), await holders()]).toEqual([0, []]);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
   });
 
   it('releases the lock if the reboot fails, and retries later', async () => {
     const results = [() => Promise.reject(new Error('no systemd')), () => Promise.resolve()];
-    const life = live(store().client, { reboot: () => results.shift()!() });
-    life.updates.needReboot();
-    await until(() => expect(life.said()).toContain(unlocked));
+    const daemon = live(cluster().client, { reboot: () => results.shift()!() });
+    daemon.updates.needReboot();
+    await waitFor(() => expect(daemon.said()).toContain(unlockedMessage));
 
-    expect(life.said()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
-    expect(await holders()).toEqual([]);
-    await until(() => expect(life.clock.pendingTimers).toBe(1));
-    await life.clock.advance(300_000);
+    expect(daemon.said()[0]).toBe('Failed to reboot: no systemd. Retrying in 5m0s.');
+    expect(await listHolders()).toEqual([]);
+    await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
+    await daemon.clock.advance(300_000);
 
-    await until(() => expect(life.reboots()).toBe(2));
-    expect(await holders()).toEqual(['own']);
+    await waitFor(() => expect(daemon.reboots()).toBe(2));
+    expect(await listHolders()).toEqual(['own']);
   });
 
   it('retries while etcd is unreachable, and logs the error only once', async () => {
     const endpoints = [await refusingUrl(), await refusingUrl()];
-    const nowhere = new EtcdClient({ endpoints, timeoutMs: 20 });
-    onTestFinished(() => nowhere.close());
-    let reached = nowhere;
-    const life = live({
+    const unreachableClient = new EtcdClient({ endpoints, timeoutMs: 20 });
+    onTestFinished(() => unreachableClient.close());
+    let client = unreachableClient;
+    const daemon = live({
       get keys() {
-        return reached.keys;
+        return client.keys;
       },
-      watch: (...asked) => reached.watch(...asked),
+      watch: (...args) => client.watch(...args),
     });
-    life.updates.needReboot();
-    await until(() => expect(life.said()).toHaveLength(1));
-    expect(life.said()[0]).toMatch(
+    daemon.updates.needReboot();
+    await waitFor(() => expect(daemon.said()).toHaveLength(1));
+    expect(daemon.said()[0]).toMatch(
       /^Unlocking old locks failed: client: etcd cluster is unavailable[^]*ECONNREFUSED[^]*Retrying in 10s\.$/,
     );
 
     for (const waitMs of [10_000, 20_000, 40_000]) {
-      await until(() => expect(life.clock.pendingTimers).toBe(1));
-      if (waitMs === 40_000) reached = store().client;
-      await life.clock.advance(waitMs);
+      await waitFor(() => expect(daemon.clock.pendingTimers).toBe(1));
+      if (waitMs === 40_000) client = cluster().client;
+      await daemon.clock.advance(waitMs);
     }
 
-    await rebooted(life);
-    expect(life.said()).toHaveLength(2);
+    await waitForReboot(daemon);
+    expect(daemon.said()).toHaveLength(2);
   });
 });
 
 describe('reboot windows', () => {
   /** Returns a clock set to noon in the local time zone. */
-  const noon = (): ManualClock =>
+  const clockAtNoon = (): ManualClock =>
     new ManualClock({ wallTime: new Date(2026, 5, 10, 12).getTime() });
   const hourMs = 3_600_000;
 
   it('waits for the window to open without holding the lock', async () => {
     await lock.lock('own', 'a reboot');
-    const life = live(store().client, { clock: noon(), window: ['14:00', '1h'] });
-    life.updates.needReboot();
-    await until(() => expect(life.said()).toEqual([unlocked, 'Waiting for 2h0m0s to reboot.']));
+    const daemon = live(cluster().client, { clock: clockAtNoon(), window: ['14:00', '1h'] });
+    daemon.updates.needReboot();
+    await waitFor(() =>
+      expect(daemon.said()).toEqual([unlockedMessage, 'Waiting for 2h0m0s to reboot.']),
+    );
 
-    expect(await holders()).toEqual([]);
-    await life.clock.advance(2 * hourMs);
+    expect(await listHolders()).toEqual([]);
+    await daemon.clock.advance(2 * hourMs);
 
-    await rebooted(life);
+    await waitForReboot(daemon);
   });
 
   it('does not reboot if the window closes while waiting for the lock', async () => {
     await lock.lock('m1', 'a reboot');
-    const life = live(store().client, { clock: noon(), window: ['12:00', '1h'] });
-    life.updates.needReboot();
-    await until(() => expect(life.said()).toEqual([full]));
+    const daemon = live(cluster().client, { clock: clockAtNoon(), window: ['12:00', '1h'] });
+    daemon.updates.needReboot();
+    await waitFor(() => expect(daemon.said()).toEqual([lockFullMessage]));
 
-    life.clock.stepWallTime(2 * hourMs);
+    daemon.clock.stepWallTime(2 * hourMs);
     await lock.unlock('m1');
-    await until(() => expect(life.said()).toEqual([full, 'Waiting for 22h0m0s to reboot.']));
+    await waitFor(() =>
+      expect(daemon.said()).toEqual([lockFullMessage, 'Waiting for 22h0m0s to reboot.']),
+    );
 
-    expect([life.reboots(), await holders()]).toEqual([0, []]);
-    await life.clock.advance(22 * hourMs);
-    await rebooted(life);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
+    await daemon.clock.advance(22 * hourMs);
+    await waitForReboot(daemon);
   });
 
   it('does not reboot if the window closes during the grace period for logged-in users', async () => {
-    const life = live(store().client, {
-      clock: noon(),
+    const daemon = live(cluster().client, {
+      clock: clockAtNoon(),
       window: ['11:58', '4m'],
       hasLogins: true,
     });
-    life.updates.needReboot();
-    const logins = 'Logins detected, delaying reboot for 5 minutes.';
-    await until(() => expect(life.said()).toEqual([logins]));
+    daemon.updates.needReboot();
+    const loginsMessage = 'Logins detected, delaying reboot for 5 minutes.';
+    await waitFor(() => expect(daemon.said()).toEqual([loginsMessage]));
 
-    await life.clock.advance(300_000);
-    await until(() => expect(life.said().at(-1)).toBe('Waiting for 23h53m0s to reboot.'));
+    await daemon.clock.advance(300_000);
+    await waitFor(() => expect(daemon.said().at(-1)).toBe('Waiting for 23h53m0s to reboot.'));
 
-    expect([life.reboots(), await holders()]).toEqual([0, []]);
+    expect([daemon.reboots(), await listHolders()]).toEqual([0, []]);
   });
 });

@@ -14,10 +14,10 @@ import type { Io } from '../../src/locksmithd/run.js';
 import { saveStatus } from '../../src/status-file.js';
 import { useStore } from '../support/store.js';
 
-const store = useStore();
-const needed = { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' } as const;
+const cluster = useStore();
+const needRebootStatus = { ...idleUpdate, operation: 'UPDATE_STATUS_UPDATED_NEED_REBOOT' } as const;
 
-type Started = {
+type RunningDaemon = {
   readonly folder: string;
   readonly statusFile: string;
   readonly said: () => readonly string[];
@@ -27,20 +27,20 @@ type Started = {
   readonly code: Promise<number>;
 };
 
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'corral-locksmithd-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+function createTempDir(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'corral-locksmithd-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
-function start(
+function startLocksmithd(
   environment: Io['environment'],
-  { folder = newFolder(), ...io }: Partial<Io> & { readonly folder?: string } = {},
+  { folder: dir = createTempDir(), ...io }: Partial<Io> & { readonly folder?: string } = {},
   ...args: readonly string[]
-): Started {
+): RunningDaemon {
   const log = new RecordingLog();
-  const stopped = new AbortController();
-  const statusFile = join(folder, 'status');
+  const stopController = new AbortController();
+  const statusFile = join(dir, 'status');
   let output = '';
   let reboots = 0;
   const write = (text: string): void => void (output += text);
@@ -52,7 +52,7 @@ function start(
     statusFile,
     clock: systemClock,
     prng: randomPrng(),
-    signal: stopped.signal,
+    signal: stopController.signal,
     machineId: () => 'own',
     machine: {
       warnLogins: () => Promise.resolve(false),
@@ -63,16 +63,16 @@ function start(
     },
     ...io,
   });
-  const terminate = (): void => stopped.abort(new Error('SIGTERM'));
+  const terminate = (): void => stopController.abort(new Error('SIGTERM'));
   onTestFinished(async () => {
     terminate();
     await code;
   });
-  const said = (): readonly string[] => log.lines.map(({ message }) => message);
+  const messages = (): readonly string[] => log.lines.map(({ message }) => message);
   return {
-    folder,
+    folder: dir,
     statusFile,
-    said,
+    said: messages,
     code,
     terminate,
     output: () => output,
@@ -80,12 +80,12 @@ function start(
   };
 }
 
-function until(check: () => void): Promise<void> {
+function waitFor(check: () => void): Promise<void> {
   return vi.waitFor(check, { timeout: 10_000, interval: 5 });
 }
 
-const lockOf = (group = ''): RebootLock =>
-  new RebootLock({ etcd: store().client, group, clock: systemClock, prng: randomPrng() });
+const createLock = (group = ''): RebootLock =>
+  new RebootLock({ etcd: cluster().client, group, clock: systemClock, prng: randomPrng() });
 
 describe('locksmithd exit codes', () => {
   it.each([
@@ -106,9 +106,9 @@ describe('locksmithd exit codes', () => {
       'Error parsing reboot window: unable to parse start: invalid day of week "Foo"',
     ],
   ])('exits with a message for the environment %j', async (environment, code, message) => {
-    const started = start(environment);
+    const daemon = startLocksmithd(environment);
 
-    expect([await started.code, started.said()]).toEqual([code, [message]]);
+    expect([await daemon.code, daemon.said()]).toEqual([code, [message]]);
   });
 
   it.each([
@@ -116,52 +116,55 @@ describe('locksmithd exit codes', () => {
     ['-help', 0, /^NAME:\n\tlocksmithd[^]*-group TEXT .*\[LOCKSMITHD_GROUP\][^]*REBOOT_STRATEGY/],
     ['-bogus', 2, /^flag provided but not defined: -bogus\n/],
     ['status', 2, /^locksmithd does not accept arguments: status\n/],
-  ])('prints output and exits for the argument %s', async (word, code, output) => {
-    const started = start({}, {}, word);
+  ])('prints output and exits for the argument %s', async (arg, code, output) => {
+    const daemon = startLocksmithd({}, {}, arg);
 
-    expect([await started.code, started.output()]).toEqual([code, expect.stringMatching(output)]);
+    expect([await daemon.code, daemon.output()]).toEqual([code, expect.stringMatching(output)]);
   });
 
   it('exits with 1 if another locksmithd is the update coordinator', async () => {
-    const first = start({});
-    await until(() => expect(first.said()).toContain('locksmithd starting'));
+    const first = startLocksmithd({});
+    await waitFor(() => expect(first.said()).toContain('locksmithd starting'));
 
-    const second = start({}, { folder: first.folder });
+    const second = startLocksmithd({}, { folder: first.folder });
 
     expect([await second.code, second.said().at(-1)]).toEqual([
       1,
       "unable to become 'update coordinator': another locksmithd is running",
     ]);
-    const claim = Coordinator.claim(first.folder, 'reboot');
-    await expect(claim).rejects.toMatchObject({ code: 'E_COORDINATOR' });
+    const claimPromise = Coordinator.claim(first.folder, 'reboot');
+    await expect(claimPromise).rejects.toMatchObject({ code: 'E_COORDINATOR' });
   });
 
   it('exits with 1 without a machine ID, or with an unreadable CA file', async () => {
     const environment = { REBOOT_STRATEGY: 'etcd-lock' };
-    const nameless = start(environment, { machineId: () => undefined });
-    const faithless = start({ ...environment, LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
+    const withoutMachineId = startLocksmithd(environment, { machineId: () => undefined });
+    const withMissingCa = startLocksmithd({
+      ...environment,
+      LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem',
+    });
 
-    expect([await nameless.code, nameless.said().at(-1)]).toEqual([
+    expect([await withoutMachineId.code, withoutMachineId.said().at(-1)]).toEqual([
       1,
       'Failed to set up lock: Cannot read machine-id',
     ]);
-    expect([await faithless.code, faithless.said().at(-1)]).toEqual([
+    expect([await withMissingCa.code, withMissingCa.said().at(-1)]).toEqual([
       1,
       'Failed to set up lock: open /nowhere/ca.pem: no such file or directory',
     ]);
     // The coordinator socket must have been closed, or it would keep the process alive.
-    (await Coordinator.claim(faithless.folder, 'reboot')).close();
+    (await Coordinator.claim(withMissingCa.folder, 'reboot')).close();
   });
 });
 
 it('replaces the stale coordinator socket of a killed process', async () => {
-  const folder = newFolder();
-  const path = join(folder, 'coordinator.sock');
-  const listen = `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 9))`;
-  spawnSync(process.execPath, ['-e', listen]);
+  const dir = createTempDir();
+  const path = join(dir, 'coordinator.sock');
+  const listenScript = `require('net').createServer().listen(${JSON.stringify(path)}, () => process.kill(process.pid, 9))`;
+  spawnSync(process.execPath, ['-e', listenScript]);
   expect(existsSync(path)).toBe(true);
 
-  const coordinator = await Coordinator.claim(folder, 'reboot');
+  const coordinator = await Coordinator.claim(dir, 'reboot');
 
   coordinator.close();
 });
@@ -176,66 +179,72 @@ describe('locksmithd strategies', () => {
   it('uses its group’s lock with "etcd-lock", and publishes its state', async () => {
     const environment = {
       REBOOT_STRATEGY: 'etcd-lock',
-      LOCKSMITHD_ENDPOINT: store().urls.join(','),
+      LOCKSMITHD_ENDPOINT: cluster().urls.join(','),
       LOCKSMITHD_GROUP: 'web',
     };
-    const started = start(environment);
-    const state = (): string => readFileSync(join(started.folder, 'coordinator.conf'), 'utf8');
-    await until(() => expect(state()).toBe('NAME=locksmithd\nSTRATEGY=etcd-lock\nSTATE=running\n'));
+    const daemon = startLocksmithd(environment);
+    const readStateFile = (): string =>
+      readFileSync(join(daemon.folder, 'coordinator.conf'), 'utf8');
+    await waitFor(() =>
+      expect(readStateFile()).toBe('NAME=locksmithd\nSTRATEGY=etcd-lock\nSTATE=running\n'),
+    );
 
-    saveStatus(started.statusFile, needed);
-    await until(() => expect(started.reboots()).toBe(1));
+    saveStatus(daemon.statusFile, needRebootStatus);
+    await waitFor(() => expect(daemon.reboots()).toBe(1));
 
-    expect(state()).toContain('\nSTATE=rebooting\n');
-    expect((await lockOf('web').status()).holders[0]).toMatchObject({
+    expect(readStateFile()).toContain('\nSTATE=rebooting\n');
+    expect((await createLock('web').status()).holders[0]).toMatchObject({
       id: 'own',
       note: { reason: 'locksmithd reboots it after an update' },
     });
-    started.terminate();
-    expect([await started.code, started.said().at(-1)]).toEqual([
+    daemon.terminate();
+    expect([await daemon.code, daemon.said().at(-1)]).toEqual([
       0,
       'Received interrupt/termination signal - locksmithd is exiting.',
     ]);
   });
 
   it('reboots without etcd with the default strategy "reboot"', async () => {
-    const started = start({ LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
+    const daemon = startLocksmithd({ LOCKSMITHD_ETCD_CAFILE: '/nowhere/ca.pem' });
 
-    saveStatus(started.statusFile, needed);
+    saveStatus(daemon.statusFile, needRebootStatus);
 
-    await until(() => expect(started.reboots()).toBe(1));
+    await waitFor(() => expect(daemon.reboots()).toBe(1));
   });
 
   it('uses the lock with "best-effort" only if etcd responds', async () => {
     const environment = { REBOOT_STRATEGY: 'best-effort' };
-    const deprecated = 'Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"';
-    const [LOCKSMITHD_ENDPOINT] = store().urls;
+    const deprecationWarning = 'Strategy "best-effort" is deprecated. Set "etcd-lock" or "reboot"';
+    const [LOCKSMITHD_ENDPOINT] = cluster().urls;
     // Speed up the clock, so that requests time out quickly.
     const clock = { ...systemClock, now: () => systemClock.now() * 50 };
-    const locking = start({ ...environment, LOCKSMITHD_ENDPOINT });
-    const lonely = start({ ...environment, LOCKSMITHD_ENDPOINT: await refusingUrl() }, { clock });
+    const withEtcd = startLocksmithd({ ...environment, LOCKSMITHD_ENDPOINT });
+    const withoutEtcd = startLocksmithd(
+      { ...environment, LOCKSMITHD_ENDPOINT: await refusingUrl() },
+      { clock },
+    );
 
-    for (const { statusFile } of [locking, lonely]) saveStatus(statusFile, needed);
-    await until(() => expect([locking.reboots(), lonely.reboots()]).toEqual([1, 1]));
+    for (const { statusFile } of [withEtcd, withoutEtcd]) saveStatus(statusFile, needRebootStatus);
+    await waitFor(() => expect([withEtcd.reboots(), withoutEtcd.reboots()]).toEqual([1, 1]));
 
-    expect((await lockOf().status()).holders).toHaveLength(1);
-    expect([locking.said(), lonely.said()]).toEqual([
-      expect.arrayContaining([deprecated]),
-      expect.arrayContaining([deprecated, expect.stringMatching(/^Rebooting without the lock: /)]),
+    expect((await createLock().status()).holders).toHaveLength(1);
+    expect([withEtcd.said(), withoutEtcd.said()]).toEqual([
+      expect.arrayContaining([deprecationWarning]),
+      expect.arrayContaining([
+        deprecationWarning,
+        expect.stringMatching(/^Rebooting without the lock: /),
+      ]),
     ]);
   });
 
   it('exits with 1 if the machine has not rebooted after a week', async () => {
     const clock = new ManualClock();
-    const started = start({}, { clock });
-    saveStatus(started.statusFile, needed);
-    await until(() => expect(started.said()).toContain('Reboot sent. Going to sleep.'));
+    const daemon = startLocksmithd({}, { clock });
+    saveStatus(daemon.statusFile, needRebootStatus);
+    await waitFor(() => expect(daemon.said()).toContain('Reboot sent. Going to sleep.'));
 
     await clock.advance(7 * 24 * 3_600_000);
 
-    expect([await started.code, started.said().at(-1)]).toEqual([
-      1,
-      'Tried to reboot but did not!',
-    ]);
+    expect([await daemon.code, daemon.said().at(-1)]).toEqual([1, 'Tried to reboot but did not!']);
   });
 });

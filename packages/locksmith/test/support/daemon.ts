@@ -27,8 +27,8 @@ export class FakeUpdates implements Updates {
     this.change('UPDATE_STATUS_UPDATED_NEED_REBOOT');
   }
 
-  async until(isWanted: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
-    while (!isWanted(this.#operation)) {
+  async until(predicate: (operation: Operation) => boolean, signal: AbortSignal): Promise<void> {
+    while (!predicate(this.#operation)) {
       await new Promise((resolve, reject) => {
         this.#changes.addEventListener('change', resolve, { once: true });
         signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
@@ -64,7 +64,7 @@ export function live(
   const logger = new RecordingLog();
   const updates = new FakeUpdates();
   const states: string[] = [];
-  const stopped = new AbortController();
+  const stopController = new AbortController();
   let reboots = 0;
   const lock = isLocking
     ? new RebootLock({ etcd, clock: systemClock, prng: seededPrng(1) })
@@ -78,22 +78,22 @@ export function live(
   };
   const window = parseWindow(...(options.window ?? ['', '']));
   const onState = (state: string): void => void states.push(state);
-  const running = runDaemon(
+  const daemonPromise = runDaemon(
     { window, lock, machineId, clock, logger, updates, machine, onState },
-    stopped.signal,
+    stopController.signal,
   ).catch((error: unknown) => {
-    if (!stopped.signal.aborted) throw error;
+    if (!stopController.signal.aborted) throw error;
   });
-  const end = (): Promise<void> => {
-    stopped.abort(new Error('SIGTERM'));
-    return running;
+  const stop = (): Promise<void> => {
+    stopController.abort(new Error('SIGTERM'));
+    return daemonPromise;
   };
-  onTestFinished(end);
+  onTestFinished(stop);
   return {
     updates,
     clock,
     states,
-    end,
+    end: stop,
     said: () => logger.lines.map(({ message }) => message),
     reboots: () => reboots,
   };

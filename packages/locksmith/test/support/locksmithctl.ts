@@ -25,8 +25,8 @@ export async function locksmithctl(args: readonly string[], io: Partial<Io> = {}
     isRoot: true,
     statusFile: '/dev/null/status',
     machineId: () => 'own',
-    runProgram: (words) => {
-      programs.push(words.join(' '));
+    runProgram: (argv) => {
+      programs.push(argv.join(' '));
       return Promise.resolve(0);
     },
     ...io,

@@ -9,7 +9,7 @@ import { readConfig, startMember } from '@corral/kv-raft';
 import type { RunningMember } from '@corral/kv-raft';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
-export type Store = {
+export type TestCluster = {
   /** The client URL of each member. */
   readonly urls: readonly string[];
   readonly client: EtcdClient;
@@ -22,58 +22,58 @@ export const home = '/coreos.com/updateengine/rebootlock';
 export const key = `${home}/semaphore`;
 
 /** Shares one cluster among all tests in a file, and deletes the locks before each test. */
-export function useStore(): () => Store {
-  let folder: string;
+export function useStore(): () => TestCluster {
+  let dir: string;
   let members: readonly RunningMember[] = [];
-  let store: Store;
+  let cluster: TestCluster;
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'corral-locksmith-'));
+    dir = mkdtempSync(join(tmpdir(), 'corral-locksmith-'));
     const ports = await freePorts(3);
-    members = await Promise.all(ports.map((_, i) => start(folder, ports, i)));
+    members = await Promise.all(ports.map((_, i) => startClusterMember(dir, ports, i)));
     const urls = members.map(({ clientUrls }) => clientUrls[0] ?? '');
     const client = new EtcdClient({ endpoints: urls });
-    const value: Store['value'] = async (key) =>
+    const value: TestCluster['value'] = async (key) =>
       (await client.keys.get(key, { quorum: true })).node.value;
-    store = { urls, client, value };
+    cluster = { urls, client, value };
   });
   beforeEach(async () => {
-    await store.client.keys.delete(home, { recursive: true }).catch(() => undefined);
+    await cluster.client.keys.delete(home, { recursive: true }).catch(() => undefined);
   });
   afterAll(async () => {
-    store.client.close();
+    cluster.client.close();
     await Promise.all(members.map((member) => member.stop({ graceMs: 0 })));
-    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
   });
-  return () => store;
+  return () => cluster;
 }
 
-async function start(
-  folder: string,
+async function startClusterMember(
+  dir: string,
   ports: readonly number[],
-  number: number,
+  memberIndex: number,
 ): Promise<RunningMember> {
-  const peers = ports.map((port) => `http://127.0.0.1:${port}`);
-  const own = peers[number] ?? '';
-  const words = [
+  const peerUrls = ports.map((port) => `http://127.0.0.1:${port}`);
+  const peerUrl = peerUrls[memberIndex] ?? '';
+  const args = [
     '--name',
-    `m${number}`,
+    `m${memberIndex}`,
     '--data-dir',
-    join(folder, String(number)),
+    join(dir, String(memberIndex)),
     '--listen-client-urls',
     'http://127.0.0.1:0',
     '--advertise-client-urls',
     'http://127.0.0.1:0',
     '--listen-peer-urls',
-    own,
+    peerUrl,
     '--initial-advertise-peer-urls',
-    own,
+    peerUrl,
     '--initial-cluster',
-    peers.map((url, i) => `m${i}=${url}`).join(','),
+    peerUrls.map((url, i) => `m${i}=${url}`).join(','),
   ];
-  const read = readConfig(words, {});
-  if (read.kind === 'exit') throw new Error(read.stderr);
+  const result = readConfig(args, {});
+  if (result.kind === 'exit') throw new Error(result.stderr);
   const started = await startMember({
-    config: read.config,
+    config: result.config,
     clock: systemClock,
     prng: randomPrng(),
     logger: silentLogger,

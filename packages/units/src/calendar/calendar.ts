@@ -48,15 +48,15 @@ const dayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'frida
 /** The week starts on Monday, so Sat..Mon is not a valid range. */
 const week = [1, 2, 3, 4, 5, 6, 0];
 
-const day = `(?:${dayNames.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`;
-const days = `${day}(?:(?:\\.\\.|-)${day})?(?:,${day}(?:(?:\\.\\.|-)${day})?)*`;
-const number = '\\d{1,10}(?:\\.\\d{1,6})?';
-const part = `${number}(?:\\.\\.${number})?(?:/${number})?`;
-const list = `(?:\\*|${part}(?:,${part})*)`;
-const pattern = new RegExp(
-  `^(?:(${days})(?: +|$))?` +
-    `(?:(?:(${list})-)??(${list})([-~])(${list})(?: +|$))?` +
-    `(?:(${list}):(${list})(?::(${list}))?)?$`,
+const dayPattern = `(?:${dayNames.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`;
+const dayListPattern = `${dayPattern}(?:(?:\\.\\.|-)${dayPattern})?(?:,${dayPattern}(?:(?:\\.\\.|-)${dayPattern})?)*`;
+const numberPattern = '\\d{1,10}(?:\\.\\d{1,6})?';
+const spanPattern = `${numberPattern}(?:\\.\\.${numberPattern})?(?:/${numberPattern})?`;
+const listPattern = `(?:\\*|${spanPattern}(?:,${spanPattern})*)`;
+const calendarPattern = new RegExp(
+  `^(?:(${dayListPattern})(?: +|$))?` +
+    `(?:(?:(${listPattern})-)??(${listPattern})([-~])(${listPattern})(?: +|$))?` +
+    `(?:(${listPattern}):(${listPattern})(?::(${listPattern}))?)?$`,
   'i',
 );
 
@@ -64,11 +64,11 @@ const pattern = new RegExp(
 export function parseCalendar(text: string): Calendar | undefined {
   const { rest, zone } = splitZone(text);
   const epoch = /^@(\d{1,10})$/.exec(text)?.[1];
-  if (epoch !== undefined) return parseCalendar(dateOf(Number(epoch)));
-  const match = pattern.exec(shorthands[rest.toLowerCase()] ?? rest);
+  if (epoch !== undefined) return parseCalendar(formatEpoch(Number(epoch)));
+  const match = calendarPattern.exec(shorthands[rest.toLowerCase()] ?? rest);
   if (match === null || rest === '') return undefined;
-  const [, names, year, month, sign, dayOfMonth, hour, minute, second] = match;
-  const fromEnd = sign === '~' && dayOfMonth !== '*';
+  const [, names, year, month, daySeparator, dayOfMonth, hour, minute, second] = match;
+  const fromEnd = daySeparator === '~' && dayOfMonth !== '*';
   const hasTime = hour !== undefined;
   const parts = {
     weekdays: names === undefined ? new Set(week) : parseWeekdays(names),
@@ -83,16 +83,16 @@ export function parseCalendar(text: string): Calendar | undefined {
       scale: secondUs,
     }),
   };
-  if (!isWhole(parts)) return undefined;
+  if (!isComplete(parts)) return undefined;
   return { ...parts, fromEnd, zone };
 }
 
 type Parts = { readonly [Name in Exclude<keyof Calendar, 'fromEnd' | 'zone'>]: Calendar[Name] };
 
-function isWhole(parts: {
+function isComplete(parts: {
   readonly [Name in keyof Parts]: Parts[Name] | undefined;
 }): parts is Parts {
-  return Object.values(parts).every((one) => one !== undefined);
+  return Object.values(parts).every((part) => part !== undefined);
 }
 
 /** Splits off the time zone, which is the last word of the expression. */
@@ -103,20 +103,20 @@ function splitZone(text: string): { readonly rest: string; readonly zone?: strin
   return isZone(name) ? { rest, zone: name } : { rest: text };
 }
 
-function dateOf(epochSeconds: number): string {
+function formatEpoch(epochSeconds: number): string {
   return `${new Date(epochSeconds * 1000).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 function parseWeekdays(text: string): ReadonlySet<number> | undefined {
-  const found = new Set<number>();
+  const weekdays = new Set<number>();
   for (const range of text.toLowerCase().split(',')) {
     const [first = 0, last = first] = range
       .split(/\.\.|-/)
-      .map((name) => week.indexOf(dayNames.findIndex((one) => one.startsWith(name))));
+      .map((name) => week.indexOf(dayNames.findIndex((dayName) => dayName.startsWith(name))));
     if (last < first) return undefined;
-    for (const one of week.slice(first, last + 1)) found.add(one);
+    for (const weekday of week.slice(first, last + 1)) weekdays.add(weekday);
   }
-  return found;
+  return weekdays;
 }
 
 type Bounds = {
@@ -136,23 +136,23 @@ function parseList(text: string, bounds: Bounds): readonly Span[] | undefined {
   const { from, to, scale = 1, fromEnd = false } = bounds;
   if (text === '*') return [{ first: from, step: scale, last: to }];
   if (scale === 1 && /\d\.\d/.test(text)) return undefined;
-  const spans = text.split(',').map((one) => parseSpan(one, bounds));
+  const spans = text.split(',').map((spanText) => parseSpan(spanText, bounds));
   if (!spans.every((span) => isWithin(span, bounds))) return undefined;
   return fromEnd ? spans : spans.map((span) => ({ ...span, last: span.last ?? to }));
 }
 
 function parseSpan(text: string, { scale = 1, isYear = false }: Bounds): Span {
   const [range = '', step] = text.split('/');
-  const [first = 0, last] = range.split('..').map((word) => {
-    const value = Math.round(Number(word) * scale);
+  const [first = 0, last] = range.split('..').map((bound) => {
+    const value = Math.round(Number(bound) * scale);
     if (!isYear || value > 99) return value;
     return value + (value < 70 ? 2000 : 1900);
   });
-  const every = step === undefined ? scale : Math.round(Number(step) * scale) || NaN;
-  if (last === undefined) return { first, step: step === undefined ? 0 : every, last };
+  const stepSize = step === undefined ? scale : Math.round(Number(step) * scale) || NaN;
+  if (last === undefined) return { first, step: step === undefined ? 0 : stepSize, last };
   // Round the end down to the last value that a step reaches.
-  const end = last - ((last - first) % every);
-  return { first, step: end === first ? 0 : every, last: end };
+  const end = last - ((last - first) % stepSize);
+  return { first, step: end === first ? 0 : stepSize, last: end };
 }
 
 /** Whether the span lies within the bounds, with room for at least one step. */

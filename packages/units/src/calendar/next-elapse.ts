@@ -20,27 +20,27 @@ export function nextElapse(
   const afterUs = Math.floor(afterMs * 1000);
   let from = wallOf(afterUs, zone) + 1;
   for (;;) {
-    const wall = nextOnWall(calendar, from);
-    if (wall === undefined) return undefined;
-    const instant = instantOf(wall, zone, afterUs);
+    const wallUs = nextWallTime(calendar, from);
+    if (wallUs === undefined) return undefined;
+    const instant = instantOf(wallUs, zone, afterUs);
     if (instant !== undefined) return instant / 1000;
     // A clock change skipped this wall time. Clocks change on full minutes, so try the next minute.
-    from = (Math.floor(wall / minuteUs) + 1) * minuteUs;
+    from = (Math.floor(wallUs / minuteUs) + 1) * minuteUs;
   }
 }
 
-function nextOnWall(calendar: Calendar, fromUs: number): number | undefined {
+function nextWallTime(calendar: Calendar, fromUs: number): number | undefined {
   const dayUs = dayMs * 1000;
-  const first = Math.floor(fromUs / dayUs);
-  for (let day = first; day <= lastDay; day += 1) {
-    if (!isOnDay(calendar, new Date(day * dayMs))) continue;
-    const time = nextOfDay(calendar, day === first ? fromUs - day * dayUs : 0);
+  const firstDay = Math.floor(fromUs / dayUs);
+  for (let day = firstDay; day <= lastDay; day += 1) {
+    if (!matchesDay(calendar, new Date(day * dayMs))) continue;
+    const time = nextTimeOfDay(calendar, day === firstDay ? fromUs - day * dayUs : 0);
     if (time !== undefined) return day * dayUs + time;
   }
   return undefined;
 }
 
-function isOnDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Date): boolean {
+function matchesDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Date): boolean {
   const year = date.getUTCFullYear();
   const month = date.getUTCMonth();
   if (!weekdays.has(date.getUTCDay())) return false;
@@ -48,7 +48,7 @@ function isOnDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Dat
   if (!fromEnd) return includes(days, date.getUTCDate());
   const length = new Date(Date.UTC(year, month + 1, 0)).getUTCDate();
   return includes(
-    days.map((span) => fromStart(span, length)),
+    days.map((span) => countFromMonthStart(span, length)),
     date.getUTCDate(),
   );
 }
@@ -57,38 +57,38 @@ function isOnDay({ weekdays, years, months, days, fromEnd }: Calendar, date: Dat
  * Converts a span that counts from the end of the month. In a 31-day month, the last days 1..3 are
  * the 29th to the 31st.
  */
-function fromStart({ first, step, last }: Span, length: number): Span {
-  const turned = length + 1 - first;
+function countFromMonthStart({ first, step, last }: Span, length: number): Span {
+  const mirroredFirst = length + 1 - first;
   return last === undefined
-    ? { first: turned, step, last }
-    : { first: length + 1 - last, step, last: turned };
+    ? { first: mirroredFirst, step, last }
+    : { first: length + 1 - last, step, last: mirroredFirst };
 }
 
 function includes(spans: readonly Span[], value: number): boolean {
-  return nextIn(spans, value) === value;
+  return nextValue(spans, value) === value;
 }
 
 /** Returns the first matching time at or after `fromUs`. Both are in microseconds since midnight. */
-function nextOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): number | undefined {
+function nextTimeOfDay({ hours, minutes, seconds }: Calendar, fromUs: number): number | undefined {
   let from = fromUs;
   for (;;) {
-    const hour = nextIn(hours, Math.floor(from / hourUs));
+    const hour = nextValue(hours, Math.floor(from / hourUs));
     if (hour === undefined) return undefined;
     from = Math.max(from, hour * hourUs);
-    const minute = nextIn(minutes, Math.floor((from % hourUs) / minuteUs));
+    const minute = nextValue(minutes, Math.floor((from % hourUs) / minuteUs));
     if (minute === undefined) {
       from = (hour + 1) * hourUs;
       continue;
     }
     from = Math.max(from, hour * hourUs + minute * minuteUs);
-    const second = nextIn(seconds, from % minuteUs);
+    const second = nextValue(seconds, from % minuteUs);
     if (second !== undefined) return hour * hourUs + minute * minuteUs + second;
     from = hour * hourUs + (minute + 1) * minuteUs;
   }
 }
 
 /** Returns the smallest value in `spans` that is at least `from`. */
-function nextIn(spans: readonly Span[], from: number): number | undefined {
+function nextValue(spans: readonly Span[], from: number): number | undefined {
   let next: number | undefined;
   for (const { first, step, last } of spans) {
     const steps = step === 0 ? 0 : Math.ceil(Math.max(0, from - first) / step);

@@ -14,36 +14,36 @@ export function wallOf(instantUs: number, zone: string): number {
  */
 export function instantOf(wallUs: number, zone: string, afterUs: number): number | undefined {
   const dayUs = 86_400_000_000;
-  const found = [wallUs - dayUs, wallUs + dayUs]
-    .map((near) => wallUs - offsetUs(near, zone))
+  const candidates = [wallUs - dayUs, wallUs + dayUs]
+    .map((nearbyUs) => wallUs - offsetUs(nearbyUs, zone))
     .filter((instant) => wallOf(instant, zone) === wallUs)
     .sort((a, b) => a - b);
-  return found.find((instant) => instant > afterUs);
+  return candidates.find((instant) => instant > afterUs);
 }
 
 function offsetUs(instantUs: number, zone: string): number {
   if (zone === 'UTC') return 0;
   const seconds = Math.floor(instantUs / 1_000_000);
-  const shown = new Map(
-    formatOf(zone)
+  const fields = new Map(
+    getFormat(zone)
       .formatToParts(seconds * 1000)
       .map(({ type, value }) => [type, Number(value)]),
   );
-  const part = (type: Intl.DateTimeFormatPartTypes): number => shown.get(type) ?? 0;
+  const field = (type: Intl.DateTimeFormatPartTypes): number => fields.get(type) ?? 0;
   const wall = Date.UTC(
-    part('year'),
-    part('month') - 1,
-    part('day'),
-    part('hour'),
-    part('minute'),
-    part('second'),
+    field('year'),
+    field('month') - 1,
+    field('day'),
+    field('hour'),
+    field('minute'),
+    field('second'),
   );
   return wall * 1000 - seconds * 1_000_000;
 }
 
-function formatOf(zone: string): Intl.DateTimeFormat {
-  const known = formats.get(zone);
-  if (known !== undefined) return known;
+function getFormat(zone: string): Intl.DateTimeFormat {
+  const cached = formats.get(zone);
+  if (cached !== undefined) return cached;
   const numeric = 'numeric';
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone: zone,
@@ -70,11 +70,11 @@ export function isZone(name: string): boolean {
 
 /** Returns the node's time zone, which the target of its /etc/localtime link names. (localtime(5)) */
 export function localZone(root: string): string {
-  const name = /\/zoneinfo\/(.+)$/.exec(linkOf(root) ?? '')?.[1];
+  const name = /\/zoneinfo\/(.+)$/.exec(readLocaltimeLink(root) ?? '')?.[1];
   return name !== undefined && isZone(name) ? name : 'UTC';
 }
 
-function linkOf(root: string): string | undefined {
+function readLocaltimeLink(root: string): string | undefined {
   try {
     return linkAt(resolveBelow(root, '/etc/localtime', { followLast: false }));
   } catch {

@@ -16,7 +16,7 @@ import { isThere, resolveBelow } from '../files/rooted.js';
 import { parseBoolean } from '../files/unit-file.js';
 import { isFirstBoot } from './first-boot.js';
 
-type Asked = {
+type CheckInput = {
   /** The host path of `subject`, if `subject` is a path. */
   readonly place: string;
   readonly subject: string;
@@ -24,53 +24,68 @@ type Asked = {
   readonly hostname: string;
 };
 type Check = {
-  readonly holds: (asked: Asked) => boolean;
+  readonly holds: (input: CheckInput) => boolean;
   /** Describes the outcome for a message. `verb` is "is" or "is not". */
-  readonly says: (subject: string, is: string) => string;
+  readonly says: (subject: string, verb: string) => string;
 };
 
 /** Keyed by the option name without its Condition or Assert prefix. */
 export const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
-  ['PathExists', ofPlace('there', isThere)],
-  ['PathExistsGlob', ofPlace('there', (_, { root, subject }) => isLike(root, subject))],
-  ['PathIsDirectory', ofPlace('a directory', (place) => statSync(place).isDirectory())],
-  ['PathIsSymbolicLink', ofPlace('a symbolic link', (_, asked) => isLink(asked))],
-  ['PathIsMountPoint', ofPlace('a mount point', isMountPoint)],
-  ['FileNotEmpty', ofPlace('a non-empty file', (place) => statSync(place).size > 0)],
+  ['PathExists', pathCheck('there', isThere)],
+  ['PathExistsGlob', pathCheck('there', (_, { root, subject }) => matchesGlob(root, subject))],
+  ['PathIsDirectory', pathCheck('a directory', (hostPath) => statSync(hostPath).isDirectory())],
+  ['PathIsSymbolicLink', pathCheck('a symbolic link', (_, input) => isSymlink(input))],
+  ['PathIsMountPoint', pathCheck('a mount point', isMountPoint)],
+  ['FileNotEmpty', pathCheck('a non-empty file', (hostPath) => statSync(hostPath).size > 0)],
   [
     'FileIsExecutable',
-    ofPlace('an executable file', (place) => (statSync(place).mode & 0o111) !== 0),
+    pathCheck('an executable file', (hostPath) => (statSync(hostPath).mode & 0o111) !== 0),
   ],
-  ['DirectoryNotEmpty', ofPlace('a non-empty directory', (place) => readdirSync(place).length > 0)],
-  ['Host', ofFact('the host name', (subject, { hostname }) => hostname === subject)],
+  [
+    'DirectoryNotEmpty',
+    pathCheck('a non-empty directory', (hostPath) => readdirSync(hostPath).length > 0),
+  ],
+  ['Host', valueCheck('the host name', (subject, { hostname }) => hostname === subject)],
   // A node's manager counts as root, regardless of which user runs the cluster.
-  ['User', ofFact('the user', (subject) => ['root', '0', '@system'].includes(subject))],
-  ['Group', ofFact('the group', (subject) => ['root', '0'].includes(subject))],
-  ['Architecture', ofFact('the architecture', isArchitecture)],
+  ['User', valueCheck('the user', (subject) => ['root', '0', '@system'].includes(subject))],
+  ['Group', valueCheck('the group', (subject) => ['root', '0'].includes(subject))],
+  ['Architecture', valueCheck('the architecture', matchesArchitecture)],
   // Report a container, as Docker nodes do. Neither kind of node has its own hardware or kernel.
   [
     'Virtualization',
-    ofFact('the virtualization', (text) => text === 'container' || parseBoolean(text) === true),
+    valueCheck('the virtualization', (text) => text === 'container' || parseBoolean(text) === true),
   ],
-  ['KernelCommandLine', ofFact('an argument on the kernel command line', isKernelWord)],
-  ['ACPower', ofTruth('the machine', 'on AC power', hasMains)],
-  ['FirstBoot', ofTruth('this', 'the first boot of the node', isFirstBoot)],
-  ['PathIsReadWrite', ofPlace('writable', isWritable)],
-  ['PathIsSocket', ofPlace('a socket', (place) => statSync(place).isSocket())],
+  ['KernelCommandLine', valueCheck('an argument on the kernel command line', hasKernelArgument)],
+  ['ACPower', booleanCheck('the machine', 'on AC power', isOnAcPower)],
+  ['FirstBoot', booleanCheck('this', 'the first boot of the node', isFirstBoot)],
+  ['PathIsReadWrite', pathCheck('writable', isWritable)],
+  ['PathIsSocket', pathCheck('a socket', (hostPath) => statSync(hostPath).isSocket())],
   // Disk encryption happens below the layer that a node can see.
-  ['PathIsEncrypted', ofPlace('encrypted', () => false)],
-  ['KernelVersion', ofFact('the kernel version', (text) => isVersion(release(), text))],
-  ['KernelModuleLoaded', ofFact('a loaded kernel module', isModule)],
-  ['Memory', ofFact('the memory', (text) => compare(totalmem(), text, parseBytes))],
-  ['CPUs', ofFact('the number of CPUs', (text) => compare(availableParallelism(), text, Number))],
-  ['Environment', ofFact('a variable of the manager', () => false)],
-  ['Capability', ofFact('a capability of the node', (name) => ownCapabilities.has(name))],
-  ['Security', ofFact('a security technology of the node', () => false)],
-  ['ControlGroupController', ofFact('a controller of the node', (text) => text === 'v2')],
-  ['OSRelease', ofFact('in os-release', (text, { root }) => isRelease(text, root))],
-  ['MemoryPressure', ofFact('the limit of memory pressure', (text) => isCalm('memory', text))],
-  ['CPUPressure', ofFact('the limit of CPU pressure', (text) => isCalm('cpu', text))],
-  ['IOPressure', ofFact('the limit of I/O pressure', (text) => isCalm('io', text))],
+  ['PathIsEncrypted', pathCheck('encrypted', () => false)],
+  ['KernelVersion', valueCheck('the kernel version', (text) => matchesVersion(release(), text))],
+  ['KernelModuleLoaded', valueCheck('a loaded kernel module', isModuleLoaded)],
+  ['Memory', valueCheck('the memory', (text) => compare(totalmem(), text, parseBytes))],
+  [
+    'CPUs',
+    valueCheck('the number of CPUs', (text) => compare(availableParallelism(), text, Number)),
+  ],
+  ['Environment', valueCheck('a variable of the manager', () => false)],
+  ['Capability', valueCheck('a capability of the node', (name) => nodeCapabilities.has(name))],
+  ['Security', valueCheck('a security technology of the node', () => false)],
+  ['ControlGroupController', valueCheck('a controller of the node', (text) => text === 'v2')],
+  ['OSRelease', valueCheck('in os-release', (text, { root }) => matchesOsRelease(text, root))],
+  [
+    'MemoryPressure',
+    valueCheck('the limit of memory pressure', (text) => isPressureWithinLimit('memory', text)),
+  ],
+  [
+    'CPUPressure',
+    valueCheck('the limit of CPU pressure', (text) => isPressureWithinLimit('cpu', text)),
+  ],
+  [
+    'IOPressure',
+    valueCheck('the limit of I/O pressure', (text) => isPressureWithinLimit('io', text)),
+  ],
 ]);
 
 /** Checks that systemd supports, but that cannot be evaluated on a process node. */
@@ -78,26 +93,32 @@ export const uncheckable: ReadonlySet<string> = new Set(
   'NeedsUpdate Version CPUFeature Credential Firmware Null'.split(' '),
 );
 
-function ofPlace(what: string, holds: (place: string, asked: Asked) => boolean): Check {
+function pathCheck(
+  description: string,
+  holds: (hostPath: string, input: CheckInput) => boolean,
+): Check {
   return {
-    holds: (asked) => holds(asked.place, asked),
-    says: (subject, is) => `${subject} ${is} ${what}`,
+    holds: (input) => holds(input.place, input),
+    says: (subject, verb) => `${subject} ${verb} ${description}`,
   };
 }
 
-function ofFact(what: string, holds: (subject: string, asked: Asked) => boolean): Check {
+function valueCheck(
+  description: string,
+  holds: (subject: string, input: CheckInput) => boolean,
+): Check {
   return {
-    holds: (asked) => holds(asked.subject, asked),
-    says: (subject, is) => `${what} ${is} ${subject}`,
+    holds: (input) => holds(input.subject, input),
+    says: (subject, verb) => `${description} ${verb} ${subject}`,
   };
 }
 
 /** A check whose subject is a boolean, which must equal the result of `isTrue`. */
-function ofTruth(who: string, what: string, isSo: (root: string) => boolean): Check {
+function booleanCheck(noun: string, description: string, isTrue: (root: string) => boolean): Check {
   return {
-    holds: ({ subject, root }) => parseBoolean(subject) === isSo(root),
-    says: (subject, is) =>
-      `${who} ${(is === 'is') === parseBoolean(subject) ? 'is' : 'is not'} ${what}`,
+    holds: ({ subject, root }) => parseBoolean(subject) === isTrue(root),
+    says: (subject, verb) =>
+      `${noun} ${(verb === 'is') === parseBoolean(subject) ? 'is' : 'is not'} ${description}`,
   };
 }
 
@@ -109,43 +130,43 @@ export function isOfMachine(path: string): boolean {
   return /^\/(usr|bin|sbin|lib\w*)\//.test(path);
 }
 
-function isLike(root: string, pattern: string): boolean {
+function matchesGlob(root: string, pattern: string): boolean {
   return matchesBelow(root, pattern) || (isOfMachine(pattern) && matchesBelow('/', pattern));
 }
 
-function isLink({ root, subject }: Asked): boolean {
-  const below = resolveBelow(root, subject, { followLast: false });
-  const place = isThere(below) || !isOfMachine(subject) ? below : subject;
-  return lstatSync(place).isSymbolicLink();
+function isSymlink({ root, subject }: CheckInput): boolean {
+  const nodePath = resolveBelow(root, subject, { followLast: false });
+  const hostPath = isThere(nodePath) || !isOfMachine(subject) ? nodePath : subject;
+  return lstatSync(hostPath).isSymbolicLink();
 }
 
-function isMountPoint(place: string, { subject }: Asked): boolean {
+function isMountPoint(hostPath: string, { subject }: CheckInput): boolean {
   if (/^\/+(|proc|sys|dev)\/*$/.test(subject)) return true;
-  return statSync(place).dev !== statSync(`${place}/..`).dev;
+  return statSync(hostPath).dev !== statSync(`${hostPath}/..`).dev;
 }
 
-function isArchitecture(subject: string): boolean {
+function matchesArchitecture(subject: string): boolean {
   const names: Readonly<Record<string, string>> = { x64: 'x86-64', ia32: 'x86', ppc64: 'ppc64-le' };
   return subject === 'native' || subject === (names[process.arch] ?? process.arch);
 }
 
-function isKernelWord(subject: string): boolean {
-  const words = readFileSync('/proc/cmdline', 'utf8').trim().split(/\s+/);
-  return words.some((word) => word === subject || word.startsWith(`${subject}=`));
+function hasKernelArgument(subject: string): boolean {
+  const args = readFileSync('/proc/cmdline', 'utf8').trim().split(/\s+/);
+  return args.some((arg) => arg === subject || arg.startsWith(`${subject}=`));
 }
 
 /** A machine that reports no AC adapter counts as being on AC power. */
-function hasMains(): boolean {
-  const folder = '/sys/class/power_supply';
-  if (!isThere(folder)) return true;
+function isOnAcPower(): boolean {
+  const dir = '/sys/class/power_supply';
+  if (!isThere(dir)) return true;
   const read = (name: string, file: string): string =>
-    readFileSync(`${folder}/${name}/${file}`, 'utf8').trim();
-  const mains = readdirSync(folder).filter((name) => read(name, 'type') === 'Mains');
-  return mains.length === 0 || mains.some((name) => read(name, 'online') === '1');
+    readFileSync(`${dir}/${name}/${file}`, 'utf8').trim();
+  const adapters = readdirSync(dir).filter((name) => read(name, 'type') === 'Mains');
+  return adapters.length === 0 || adapters.some((name) => read(name, 'online') === '1');
 }
 
 /** The capabilities available to a node's units, which are the same as in a container. */
-const ownCapabilities = new Set(
+const nodeCapabilities = new Set(
   (
     'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT ' +
     'MKNOD AUDIT_WRITE SETFCAP'
@@ -154,32 +175,32 @@ const ownCapabilities = new Set(
     .map((name) => `CAP_${name}`),
 );
 
-function isWritable(place: string): boolean {
-  accessSync(place, constants.W_OK);
+function isWritable(hostPath: string): boolean {
+  accessSync(hostPath, constants.W_OK);
   return true;
 }
 
-function isModule(name: string): boolean {
+function isModuleLoaded(name: string): boolean {
   return existsSync(`/sys/module/${name.replaceAll('-', '_')}`);
 }
 
 /** `text` is a glob pattern or a list of comparisons such as ">=4.2 <6". All of them must hold. */
-function isVersion(version: string, text: string): boolean {
-  return text.split(/\s+(?=[<>=!*\w])/).every((word) => {
-    const [, operator = '', wanted = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(word) ?? [];
-    if (operator === '') return patternOf(wanted).test(version);
-    const order = new Intl.Collator('en', { numeric: true }).compare(version, wanted);
-    return isOrdered(order, operator);
+function matchesVersion(version: string, text: string): boolean {
+  return text.split(/\s+(?=[<>=!*\w])/).every((comparison) => {
+    const [, operator = '', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(comparison) ?? [];
+    if (operator === '') return patternOf(expected).test(version);
+    const order = new Intl.Collator('en', { numeric: true }).compare(version, expected);
+    return satisfiesOperator(order, operator);
   });
 }
 
 /** The default operator is ">=". */
 function compare(amount: number, text: string, parse: (text: string) => number): boolean {
-  const [, operator = '>=', wanted = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(text) ?? [];
-  return isOrdered(amount - parse(wanted), operator);
+  const [, operator = '>=', expected = ''] = /^(<=|>=|<|>|==?|!=)?\s*(.*)$/.exec(text) ?? [];
+  return satisfiesOperator(amount - parse(expected), operator);
 }
 
-function isOrdered(order: number, operator: string): boolean {
+function satisfiesOperator(order: number, operator: string): boolean {
   switch (operator) {
     case '<':
       return order < 0;
@@ -202,19 +223,22 @@ function parseBytes(text: string): number {
 }
 
 /** `text` lists comparisons such as "ID=coreos" or "VERSION_ID>=12". All of them must hold. */
-function isRelease(text: string, root: string): boolean {
-  const place = ['/etc/os-release', '/usr/lib/os-release']
+function matchesOsRelease(text: string, root: string): boolean {
+  const hostPath = ['/etc/os-release', '/usr/lib/os-release']
     .map((path) => resolveBelow(root, path))
     .find((path) => existsSync(path));
-  if (place === undefined) return false;
-  const lines = readNodeFile(place, 'os-release').toString().split('\n');
-  return text.split(/\s+/).every((word) => {
-    const [, key = '', operator = '', wanted = ''] =
-      /^(\w+)(<=|>=|<|>|==?|!=)(.*)$/.exec(word) ?? [];
-    const line = lines.find((one) => one.startsWith(`${key}=`)) ?? `${key}=`;
+  if (hostPath === undefined) return false;
+  const lines = readNodeFile(hostPath, 'os-release').toString().split('\n');
+  return text.split(/\s+/).every((comparison) => {
+    const [, key = '', operator = '', expected = ''] =
+      /^(\w+)(<=|>=|<|>|==?|!=)(.*)$/.exec(comparison) ?? [];
+    const line = lines.find((candidate) => candidate.startsWith(`${key}=`)) ?? `${key}=`;
     const value = line.slice(key.length + 1).replace(/^(["'])(.*)\1$/, '$2');
-    if (operator === '=') return value === wanted;
-    return isOrdered(new Intl.Collator('en', { numeric: true }).compare(value, wanted), operator);
+    if (operator === '=') return value === expected;
+    return satisfiesOperator(
+      new Intl.Collator('en', { numeric: true }).compare(value, expected),
+      operator,
+    );
   });
 }
 
@@ -222,17 +246,18 @@ function isRelease(text: string, root: string): boolean {
  * `text` is a limit such as "20%" or "20%/1min". The share of that period in which tasks stalled on
  * the resource must not exceed it. (proc(5))
  */
-function isCalm(what: string, text: string): boolean {
-  const spans: Readonly<Record<string, string>> = {
+function isPressureWithinLimit(resource: string, text: string): boolean {
+  const averageByPeriod: Readonly<Record<string, string>> = {
     '10s': 'avg10',
     '1min': 'avg60',
     '5min': 'avg300',
   };
-  const [, limit = '', span = '5min'] = /^(?:.*:)?([\d.]+)%(?:\/(\w+))?$/.exec(text) ?? [];
+  const [, limit = '', period = '5min'] = /^(?:.*:)?([\d.]+)%(?:\/(\w+))?$/.exec(text) ?? [];
   try {
-    const lines = readFileSync(`/proc/pressure/${what}`, 'utf8').split('\n');
-    const line = lines.find((one) => one.startsWith(what === 'cpu' ? 'some' : 'full')) ?? '';
-    const average = new RegExp(`${spans[span] ?? 'avg300'}=([\\d.]+)`).exec(line)?.[1];
+    const lines = readFileSync(`/proc/pressure/${resource}`, 'utf8').split('\n');
+    const line =
+      lines.find((candidate) => candidate.startsWith(resource === 'cpu' ? 'some' : 'full')) ?? '';
+    const average = new RegExp(`${averageByPeriod[period] ?? 'avg300'}=([\\d.]+)`).exec(line)?.[1];
     return Number(average ?? 0) <= Number(limit);
   } catch {
     // Like systemd, assume no pressure if the kernel does not report it.

@@ -12,7 +12,7 @@ export type CheckContext = {
   readonly specifiers: Omit<SpecifierValues, 'unit'>;
 };
 
-const shippedFolder = '/usr/lib/systemd/system/';
+const shippedUnitDir = '/usr/lib/systemd/system/';
 
 /**
  * Returns the reason why the unit must not start, or undefined if all checks pass. A "!" prefix
@@ -24,29 +24,31 @@ export function unmetCheck(
   kind: 'Condition' | 'Assert',
   context: CheckContext,
 ): string | undefined {
-  let anyOf: string | UnitError | undefined;
-  let oneHolds = false;
+  let firstUnmetTrigger: string | UnitError | undefined;
+  let isAnyTriggerMet = false;
   const isKnown = (name: string): boolean => checks.has(name) || uncheckable.has(name);
   const keys = new Set(unit.assignments.map(({ key }) => key));
   for (const key of keys) {
     if (!key.startsWith(kind) || !isKnown(key.slice(kind.length))) continue;
-    for (const one of unit.list('Unit', key)) {
-      const unmet = unmetOne(one, unit.name, key.slice(kind.length), context);
-      if (!/^[|!]*\|/.test(one.value)) {
-        if (unmet !== undefined) return textOf(unmet);
-      } else if (unmet === undefined) oneHolds = true;
-      else anyOf ??= unmet;
+    for (const assignment of unit.list('Unit', key)) {
+      const unmet = evaluateAssignment(assignment, unit.name, key.slice(kind.length), context);
+      if (!/^[|!]*\|/.test(assignment.value)) {
+        if (unmet !== undefined) return reasonOrThrow(unmet);
+      } else if (unmet === undefined) isAnyTriggerMet = true;
+      else firstUnmetTrigger ??= unmet;
     }
   }
-  return oneHolds || anyOf === undefined ? undefined : textOf(anyOf);
+  return isAnyTriggerMet || firstUnmetTrigger === undefined
+    ? undefined
+    : reasonOrThrow(firstUnmetTrigger);
 }
 
-function textOf(unmet: string | UnitError): string {
+function reasonOrThrow(unmet: string | UnitError): string {
   if (unmet instanceof UnitError) throw unmet;
   return unmet;
 }
 
-function unmetOne(
+function evaluateAssignment(
   { key, value, file, line }: Assignment,
   unit: string,
   name: string,
@@ -54,26 +56,26 @@ function unmetOne(
 ): string | UnitError | undefined {
   const check = checks.get(name);
   if (check === undefined) {
-    const why = `${file}:${line}: ${key}= cannot be checked on a process node`;
-    return new UnitError('E_UNIT_UNSUPPORTED', `${why}; use --runtime docker`);
+    const reason = `${file}:${line}: ${key}= cannot be checked on a process node`;
+    return new UnitError('E_UNIT_UNSUPPORTED', `${reason}; use --runtime docker`);
   }
   const [, flags = '', text = ''] = /^([|!]*)\s*(.*)$/.exec(value) ?? [];
   const subject = expandSpecifiers(text, { ...specifiers, unit }, `${file}:${line}`);
   const isNegated = flags.includes('!');
-  const isOurs = file.startsWith(shippedFolder);
-  const place = isOurs ? resolveBelow(root, subject) : placeOf(subject, root);
+  const isShippedUnit = file.startsWith(shippedUnitDir);
+  const hostPath = isShippedUnit ? resolveBelow(root, subject) : placeOf(subject, root);
   const { hostname } = specifiers;
-  const holds = does(() => check.holds({ place, subject, root, hostname }));
+  const holds = tryCheck(() => check.holds({ place: hostPath, subject, root, hostname }));
   if (holds !== isNegated) return undefined;
-  const fact = check.says(subject, isNegated ? 'is' : 'is not');
-  return isOurs
-    ? `${fact}: this component is not available on the node`
-    : `${fact}, so ${key}= is not met (${file}:${line})`;
+  const description = check.says(subject, isNegated ? 'is' : 'is not');
+  return isShippedUnit
+    ? `${description}: this component is not available on the node`
+    : `${description}, so ${key}= is not met (${file}:${line})`;
 }
 
 /** Whether the unit ships with the node, as opposed to being provided by the user. */
 export function isShipped({ assignments }: Unit): boolean {
-  return assignments[0]?.file.startsWith(shippedFolder) === true;
+  return assignments[0]?.file.startsWith(shippedUnitDir) === true;
 }
 
 /**
@@ -81,11 +83,11 @@ export function isShipped({ assignments }: Unit): boolean {
  * provides the node's programs.
  */
 export function placeOf(path: string, root: string): string {
-  const below = resolveBelow(root, path);
-  return isThere(below) || !isOfMachine(path) ? below : path;
+  const nodePath = resolveBelow(root, path);
+  return isThere(nodePath) || !isOfMachine(path) ? nodePath : path;
 }
 
-function does(check: () => boolean): boolean {
+function tryCheck(check: () => boolean): boolean {
   try {
     return check();
   } catch {

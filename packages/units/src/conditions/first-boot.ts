@@ -4,23 +4,23 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isThere, resolveBelow } from '../files/rooted.js';
 
-const flag = '/run/systemd/first-boot';
-const mark = '/var/lib/systemd/booted';
-const storeData = '/var/lib/etcd2';
+const firstBootFlagPath = '/run/systemd/first-boot';
+const bootedMarkerPath = '/var/lib/systemd/booted';
+const etcdDataDir = '/var/lib/etcd2';
 
 /** Call this once per boot. An interrupted first boot still counts as the first. */
 export function noteBoot(root: string): void {
-  const place = resolveBelow(root, flag);
-  const marked = resolveBelow(root, mark);
+  const flagFile = resolveBelow(root, firstBootFlagPath);
+  const markerFile = resolveBelow(root, bootedMarkerPath);
   // Roots created by older versions have no marker, but they do have etcd data.
-  const isFirst = !isThere(marked) && !hasContent(resolveBelow(root, storeData));
-  if (!isThere(marked)) touch(marked);
-  if (isFirst) touch(place);
-  else rmSync(place, { force: true });
+  const isFirst = !isThere(markerFile) && !hasContent(resolveBelow(root, etcdDataDir));
+  if (!isThere(markerFile)) touch(markerFile);
+  if (isFirst) touch(flagFile);
+  else rmSync(flagFile, { force: true });
 }
 
 export function isFirstBoot(root: string): boolean {
-  return isThere(resolveBelow(root, flag));
+  return isThere(resolveBelow(root, firstBootFlagPath));
 }
 
 function touch(path: string): void {
@@ -28,6 +28,6 @@ function touch(path: string): void {
   writeFileSync(path, '');
 }
 
-function hasContent(folder: string): boolean {
-  return isThere(folder) && readdirSync(folder).length > 0;
+function hasContent(dir: string): boolean {
+  return isThere(dir) && readdirSync(dir).length > 0;
 }

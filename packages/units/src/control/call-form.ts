@@ -4,17 +4,17 @@
 import type { AnswerLine, Call, CallForm } from '@corral/kit';
 
 /** The parameter names for each call's positional arguments (`words`), in order. */
-const names = new Map<string, readonly string[]>([
+const paramNamesByCall = new Map<string, readonly string[]>([
   ['command', ['command', 'unit']],
   ['load', ['unit', 'text']],
   ['read-log', ['unit', 'from']],
 ]);
-const usualNames = ['unit', 'lasting'];
+const defaultParamNames = ['unit', 'lasting'];
 /** The only call that streams multiple responses. */
 export const watchCall = 'watch';
 
-type Written = { readonly call: string; readonly words: readonly unknown[] };
-type Answer = {
+type WireRequest = { readonly call: string; readonly words: readonly unknown[] };
+type WireResponse = {
   readonly value?: unknown;
   readonly error?: { readonly code: string; readonly message: string };
 };
@@ -22,26 +22,29 @@ type Answer = {
 /** `method` names the call whose responses will be read. */
 export function callForm(method?: string): CallForm {
   return {
-    writeCall({ method: call, params }): Written {
+    writeCall({ method: call, params }): WireRequest {
       if (Array.isArray(params['units'])) return { call, words: params['units'] };
-      const words = (names.get(call) ?? usualNames).map((name) => params[name]);
-      return { call, words: words.filter((word) => word !== undefined) };
+      const words = (paramNamesByCall.get(call) ?? defaultParamNames).map((name) => params[name]);
+      return { call, words: words.filter((arg) => arg !== undefined) };
     },
     readCall(json): Call | undefined {
-      const { call, words } = json as Partial<Written>;
+      const { call, words } = json as Partial<WireRequest>;
       if (typeof call !== 'string' || !Array.isArray(words)) return undefined;
       if (call === 'states')
         return { method: call, params: words.length > 0 ? { units: words } : {} };
-      const own = names.get(call) ?? usualNames;
-      return { method: call, params: Object.fromEntries(own.map((name, i) => [name, words[i]])) };
+      const paramNames = paramNamesByCall.get(call) ?? defaultParamNames;
+      return {
+        method: call,
+        params: Object.fromEntries(paramNames.map((name, i) => [name, words[i]])),
+      };
     },
-    writeLine(line): Answer {
+    writeLine(line): WireResponse {
       if (line.kind === 'event') return { value: line.event };
       if (line.kind === 'result') return { value: line.result ?? undefined };
       return { error: { code: line.code, message: line.message } };
     },
     readLine(json): AnswerLine {
-      const { value, error } = json as Answer;
+      const { value, error } = json as WireResponse;
       if (error !== undefined) return { kind: 'error', ...error, remedies: [], details: {} };
       if (method === watchCall) return { kind: 'event', event: value };
       return { kind: 'result', result: value };

@@ -11,10 +11,10 @@ export interface UnitLogs {
    * Reads up to 256 KiB starting at byte offset `from`. A negative `from` counts from the end. A
    * file shorter than `from` has been started afresh, and is read from the beginning.
    */
-  read(unit: string, from: number): Promise<LogPart>;
+  read(unit: string, from: number): Promise<LogChunk>;
 }
 
-type LogPart = {
+type LogChunk = {
   /** The chunk's byte offset in the file. */
   readonly from: number;
   /** Base64-encoded, because a chunk may start or end in the middle of a character. */
@@ -23,24 +23,24 @@ type LogPart = {
   readonly size: number;
 };
 
-const partBytesMax = 256 * 1024;
+const chunkBytesMax = 256 * 1024;
 
-export function logsIn(folder: string): UnitLogs {
+export function logsIn(dir: string): UnitLogs {
   return {
     names: () =>
       new Promise((resolve) => {
-        const names = readdirSync(folder).map((file) => file.replace(/\.log$/, ''));
+        const names = readdirSync(dir).map((file) => file.replace(/\.log$/, ''));
         resolve(names.filter(isUnitName).sort());
       }),
     read: (unit, from) =>
       new Promise((resolve) => {
         checkUnitName(unit);
-        resolve(readPart(join(folder, `${unit}.log`), from));
+        resolve(readChunk(join(dir, `${unit}.log`), from));
       }),
   };
 }
 
-function readPart(path: string, wanted: number): LogPart {
+function readChunk(path: string, requestedOffset: number): LogChunk {
   let file: number;
   try {
     file = openSync(path, 'r');
@@ -50,8 +50,13 @@ function readPart(path: string, wanted: number): LogPart {
   }
   try {
     const { size } = fstatSync(file);
-    const from = wanted < 0 ? Math.max(0, size + wanted) : wanted > size ? 0 : wanted;
-    const buffer = Buffer.alloc(Math.min(partBytesMax, size - from));
+    const from =
+      requestedOffset < 0
+        ? Math.max(0, size + requestedOffset)
+        : requestedOffset > size
+          ? 0
+          : requestedOffset;
+    const buffer = Buffer.alloc(Math.min(chunkBytesMax, size - from));
     const count = readSync(file, buffer, 0, buffer.length, from);
     return { from, bytes: buffer.toString('base64', 0, count), size };
   } finally {

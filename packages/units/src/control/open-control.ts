@@ -28,66 +28,74 @@ export function unitsOfThisNode(environment: Environment): UnitManager {
 
 /** Returns undefined if the machine or node runs systemd. */
 export function findControl(environment: Environment): string | undefined {
-  const named = environment[controlVariable];
-  if (named !== undefined && named !== '') return named;
+  const configuredPath = environment[controlVariable];
+  if (configuredPath !== undefined && configuredPath !== '') return configuredPath;
   return existsSync(controlSocket) ? controlSocket : undefined;
 }
 
 /** Does not connect until the first method call. */
 export function openControl(path: string): NodeControl {
-  const ask = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
+  const request = async <T>(method: string, params: Call['params'] = {}): Promise<T> => {
     try {
       return ((await sendCall(path, () => ({ method, params }), { form: callForm(method) })) ??
         undefined) as T;
     } catch (error) {
-      throw errorOf(path, error);
+      throw toUnitError(path, error);
     }
   };
   return {
     units: {
-      daemonReload: () => ask('daemon-reload'),
-      enable: (unit, lasting) => ask('link', { unit, lasting: wordOf(lasting) }),
-      command: (command, unit) => ask('command', { command, unit }),
-      load: (unit, text) => ask('load', { unit, text }),
-      unload: (unit) => ask('unload', { unit }),
-      start: (unit) => ask('start', { unit }),
-      stop: (unit) => ask('stop', { unit }),
+      daemonReload: () => request('daemon-reload'),
+      enable: (unit, persistence) =>
+        request('link', { unit, lasting: formatPersistence(persistence) }),
+      command: (command, unit) => request('command', { command, unit }),
+      load: (unit, text) => request('load', { unit, text }),
+      unload: (unit) => request('unload', { unit }),
+      start: (unit) => request('start', { unit }),
+      stop: (unit) => request('stop', { unit }),
       // On the wire, an empty argument list means all units.
-      states: (units) => (units?.length === 0 ? Promise.resolve([]) : ask('states', { units })),
+      states: (units) => (units?.length === 0 ? Promise.resolve([]) : request('states', { units })),
       onChange: (listener) => {
-        const end = new AbortController();
+        const controller = new AbortController();
         const onEvent = (unit: unknown): void => listener(unit as UnitStatus);
         const watch = (): Call => ({ method: watchCall, params: {} });
-        const options = { onEvent, signal: end.signal, form: callForm(watchCall) };
+        const options = { onEvent, signal: controller.signal, form: callForm(watchCall) };
         // Ignore errors. If the node goes down, its programs go down with it.
         sendCall(path, watch, options).catch(() => undefined);
-        return () => end.abort();
+        return () => controller.abort();
       },
     },
     files: {
-      enable: (unit, lasting) => ask('enable', { unit, lasting: wordOf(lasting) }),
-      disable: (unit, lasting) => ask('disable', { unit, lasting: wordOf(lasting) }),
-      mask: (unit, lasting) => ask('mask', { unit, lasting: wordOf(lasting) }),
-      unmask: (unit, lasting) => ask('unmask', { unit, lasting: wordOf(lasting) }),
-      list: () => ask('files'),
-      stateOf: (unit) => ask('file-state', { unit }),
-      textsOf: (unit) => ask('texts', { unit }),
+      enable: (unit, persistence) =>
+        request('enable', { unit, lasting: formatPersistence(persistence) }),
+      disable: (unit, persistence) =>
+        request('disable', { unit, lasting: formatPersistence(persistence) }),
+      mask: (unit, persistence) =>
+        request('mask', { unit, lasting: formatPersistence(persistence) }),
+      unmask: (unit, persistence) =>
+        request('unmask', { unit, lasting: formatPersistence(persistence) }),
+      list: () => request('files'),
+      stateOf: (unit) => request('file-state', { unit }),
+      textsOf: (unit) => request('texts', { unit }),
     },
-    logs: { names: () => ask('logs'), read: (unit, from) => ask('read-log', { unit, from }) },
-    power: { reboot: () => ask('reboot'), turnOff: () => ask('turn-off') },
+    logs: {
+      names: () => request('logs'),
+      read: (unit, from) => request('read-log', { unit, from }),
+    },
+    power: { reboot: () => request('reboot'), turnOff: () => request('turn-off') },
   };
 }
 
-function wordOf({ runtime }: Lasting): string {
+function formatPersistence({ runtime }: Lasting): string {
   return runtime ? 'runtime' : 'persistent';
 }
 
-function errorOf(path: string, error: unknown): UnitError {
+function toUnitError(path: string, error: unknown): UnitError {
   if (error instanceof CallError) return new UnitError(error.code as UnitErrorCode, error.message);
   const reason = {
     EACCES: 'Access denied: only the user that runs the cluster can manage the units of its nodes',
     ECONNRESET: 'the node went down before it responded',
   }[systemErrorCode(error) ?? ''];
-  const unknown = `cannot reach the unit supervisor of this node at ${path}: ${errorMessage(error)}`;
-  return new UnitError('E_UNIT_MANAGER', reason ?? unknown, { cause: error });
+  const fallbackMessage = `cannot reach the unit supervisor of this node at ${path}: ${errorMessage(error)}`;
+  return new UnitError('E_UNIT_MANAGER', reason ?? fallbackMessage, { cause: error });
 }

@@ -10,55 +10,59 @@ import type { UnitStatus } from '../manager/unit-manager.js';
 import { callForm, watchCall } from './call-form.js';
 import type { NodeControl } from './node-control.js';
 
-type Answer = (control: NodeControl, params: CallParams, context: CallContext) => Promise<unknown>;
+type MethodHandler = (
+  control: NodeControl,
+  params: CallParams,
+  context: CallContext,
+) => Promise<unknown>;
 
-const unitOf = (params: CallParams): string => params.text('unit');
-const lastingOf = (params: CallParams): { runtime: boolean } => ({
+const unitParam = (params: CallParams): string => params.text('unit');
+const persistenceParam = (params: CallParams): { runtime: boolean } => ({
   runtime: params.optionalText('lasting') === 'runtime',
 });
 
-const answers: ReadonlyMap<string, Answer> = new Map<string, Answer>([
+const methodHandlers: ReadonlyMap<string, MethodHandler> = new Map<string, MethodHandler>([
   ['daemon-reload', ({ units }) => units.daemonReload()],
-  ['link', ({ units }, params) => units.enable(unitOf(params), lastingOf(params))],
-  ['command', ({ units }, params) => units.command(params.text('command'), unitOf(params))],
-  ['load', ({ units }, params) => units.load(unitOf(params), params.text('text'))],
-  ['unload', ({ units }, params) => units.unload(unitOf(params))],
-  ['start', ({ units }, params) => units.start(unitOf(params))],
-  ['stop', ({ units }, params) => units.stop(unitOf(params))],
+  ['link', ({ units }, params) => units.enable(unitParam(params), persistenceParam(params))],
+  ['command', ({ units }, params) => units.command(params.text('command'), unitParam(params))],
+  ['load', ({ units }, params) => units.load(unitParam(params), params.text('text'))],
+  ['unload', ({ units }, params) => units.unload(unitParam(params))],
+  ['start', ({ units }, params) => units.start(unitParam(params))],
+  ['stop', ({ units }, params) => units.stop(unitParam(params))],
   ['states', ({ units }, params) => units.states(params.optionalTexts('units'))],
-  [watchCall, tellChanges],
-  ['enable', ({ files }, params) => files.enable(unitOf(params), lastingOf(params))],
-  ['disable', ({ files }, params) => files.disable(unitOf(params), lastingOf(params))],
-  ['mask', ({ files }, params) => files.mask(unitOf(params), lastingOf(params))],
-  ['unmask', ({ files }, params) => files.unmask(unitOf(params), lastingOf(params))],
+  [watchCall, streamChanges],
+  ['enable', ({ files }, params) => files.enable(unitParam(params), persistenceParam(params))],
+  ['disable', ({ files }, params) => files.disable(unitParam(params), persistenceParam(params))],
+  ['mask', ({ files }, params) => files.mask(unitParam(params), persistenceParam(params))],
+  ['unmask', ({ files }, params) => files.unmask(unitParam(params), persistenceParam(params))],
   ['files', ({ files }) => files.list()],
-  ['file-state', ({ files }, params) => files.stateOf(unitOf(params))],
-  ['texts', ({ files }, params) => files.textsOf(unitOf(params))],
+  ['file-state', ({ files }, params) => files.stateOf(unitParam(params))],
+  ['texts', ({ files }, params) => files.textsOf(unitParam(params))],
   ['reboot', ({ power }) => power.reboot()],
   ['turn-off', ({ power }) => power.turnOff()],
   ['logs', ({ logs }) => logs.names()],
-  ['read-log', ({ logs }, params) => logs.read(unitOf(params), params.wholeNumber('from'))],
+  ['read-log', ({ logs }, params) => logs.read(unitParam(params), params.wholeNumber('from'))],
 ]);
 
 /** Streams unit changes until the client disconnects. A slow reader gets only the latest state of each unit. */
-function tellChanges({ units }: NodeControl, _: CallParams, context: CallContext): Promise<void> {
+function streamChanges({ units }: NodeControl, _: CallParams, context: CallContext): Promise<void> {
   const { signal, emit, onRead } = context;
-  const waiting = new Map<string, UnitStatus>();
-  let isBehind = false;
-  const tell = (unit: UnitStatus): void => {
-    if (isBehind) waiting.set(unit.name, unit);
-    else isBehind = !emit(unit);
+  const pending = new Map<string, UnitStatus>();
+  let isLagging = false;
+  const notify = (unit: UnitStatus): void => {
+    if (isLagging) pending.set(unit.name, unit);
+    else isLagging = !emit(unit);
   };
   onRead(() => {
-    isBehind = false;
-    const last = [...waiting.values()];
-    waiting.clear();
-    last.forEach(tell);
+    isLagging = false;
+    const latest = [...pending.values()];
+    pending.clear();
+    latest.forEach(notify);
   });
-  const end = units.onChange(tell);
+  const unsubscribe = units.onChange(notify);
   return new Promise((resolve) => {
     signal.addEventListener('abort', () => {
-      end();
+      unsubscribe();
       resolve();
     });
   });
@@ -69,13 +73,13 @@ export function serveControl(control: NodeControl, path: string): Promise<CallSe
   mkdirSync(dirname(path), { recursive: true });
   chmodSync(dirname(path), 0o700);
   rmSync(path, { force: true });
-  const refusal = (problem: string): Error =>
+  const invalidRequest = (problem: string): Error =>
     new UnitError('E_UNIT_MANAGER', `the node ${problem}`);
   const handler: CallHandler = async ({ method, params }, context) => {
     try {
-      const answer = answers.get(method);
-      if (answer === undefined) throw new Error(`no call ${method}`);
-      return await answer(control, new CallParams(method, params, refusal), context);
+      const methodHandler = methodHandlers.get(method);
+      if (methodHandler === undefined) throw new Error(`no call ${method}`);
+      return await methodHandler(control, new CallParams(method, params, invalidRequest), context);
     } catch (error) {
       if (error instanceof UnitError) throw error;
       throw new UnitError('E_UNIT_MANAGER', errorMessage(error), { cause: error });

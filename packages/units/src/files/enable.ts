@@ -31,43 +31,48 @@ export type EnableResult =
 export function enableUnit(
   root: string,
   name: string,
-  lasting: Lasting,
+  persistence: Lasting,
   seen: ReadonlySet<string> = new Set(),
 ): EnableResult {
   const loaded = loadUnit(root, name);
   if (loaded.kind === 'masked') return { kind: 'skipped', reason: `${name} is masked` };
   if (loaded.kind === 'not-found') return { kind: 'skipped', reason: `unit ${name} not found` };
   const { unit, path: source } = loaded;
-  const folder = linkFolder(lasting);
-  const wanted: string[] = [];
-  const named = (key: string): readonly string[] =>
+  const dir = linkFolder(persistence);
+  const wantedLinks: string[] = [];
+  const installNames = (key: string): readonly string[] =>
     unit
       .names('Install', key)
       .map((text) => expandName(text, name))
       .filter(isFileName);
-  const instance = instanceOf(unit);
+  const instance = nameToEnable(unit);
   if (instance !== undefined) {
-    wanted.push(...named('WantedBy').map((target) => `${folder}/${target}.wants/${instance}`));
-    wanted.push(...named('RequiredBy').map((target) => `${folder}/${target}.requires/${instance}`));
+    wantedLinks.push(
+      ...installNames('WantedBy').map((target) => `${dir}/${target}.wants/${instance}`),
+    );
+    wantedLinks.push(
+      ...installNames('RequiredBy').map((target) => `${dir}/${target}.requires/${instance}`),
+    );
   }
-  for (const alias of named('Alias')) if (alias !== name) wanted.push(`${folder}/${alias}`);
-  const made = wanted
+  for (const alias of installNames('Alias'))
+    if (alias !== name) wantedLinks.push(`${dir}/${alias}`);
+  const createdLinks = wantedLinks
     .filter((link) => makeLink(root, link, source))
     .map((link): LinkChange => ({ link, target: source }));
-  const links = [...wanted];
-  const known = new Set([...seen, name]);
-  for (const other of named('Also')) {
-    if (known.has(other)) continue;
-    const result = enableUnit(root, other, lasting, known);
+  const links = [...wantedLinks];
+  const visited = new Set([...seen, name]);
+  for (const alsoUnit of installNames('Also')) {
+    if (visited.has(alsoUnit)) continue;
+    const result = enableUnit(root, alsoUnit, persistence, visited);
     if (result.kind === 'skipped') continue;
     links.push(...result.links);
-    made.push(...result.made);
+    createdLinks.push(...result.made);
   }
-  return { kind: 'enabled', links, made };
+  return { kind: 'enabled', links, made: createdLinks };
 }
 
 /** A template cannot be started, so it is enabled under the name of its DefaultInstance=, if it has one. */
-function instanceOf(unit: Unit): string | undefined {
+function nameToEnable(unit: Unit): string | undefined {
   if (!unit.name.includes('@.')) return unit.name;
   const instance = unit.get('Install', 'DefaultInstance');
   return instance === undefined ? undefined : unit.name.replace('@.', `@${instance}.`);
@@ -76,8 +81,8 @@ function instanceOf(unit: Unit): string | undefined {
 /** Expands specifiers such as %i. A name with an unknown specifier is returned unchanged. */
 function expandName(text: string, unit: string): string {
   try {
-    const nowhere = { hostname: '%H', machineId: '%m', bootId: '%b' };
-    return expandSpecifiers(text, { ...nowhere, unit }, unit);
+    const placeholders = { hostname: '%H', machineId: '%m', bootId: '%b' };
+    return expandSpecifiers(text, { ...placeholders, unit }, unit);
   } catch {
     return text;
   }
@@ -85,32 +90,32 @@ function expandName(text: string, unit: string): string {
 
 /** Returns false if the link already exists with this target. */
 export function makeLink(root: string, link: string, target: string): boolean {
-  const place = resolveBelow(root, link, { followLast: false });
-  if (linkAt(place) === target) return false;
-  mkdirSync(dirname(place), { recursive: true });
-  rmSync(place, { force: true });
-  symlinkSync(target, place);
+  const hostPath = resolveBelow(root, link, { followLast: false });
+  if (linkAt(hostPath) === target) return false;
+  mkdirSync(dirname(hostPath), { recursive: true });
+  rmSync(hostPath, { force: true });
+  symlinkSync(target, hostPath);
   return true;
 }
 
 /** Removes all links to the unit except a mask, regardless of who created them. Returns their paths. */
-export function disableUnit(root: string, name: string, lasting: Lasting): readonly string[] {
-  const links = linksTo(root, name, lasting);
+export function disableUnit(root: string, name: string, persistence: Lasting): readonly string[] {
+  const links = linksTo(root, name, persistence);
   for (const link of links) rmSync(resolveBelow(root, link, { followLast: false }));
   return links;
 }
 
 /** Returns the sorted paths of the links to the unit, excluding a mask. */
-export function linksTo(root: string, name: string, lasting: Lasting): readonly string[] {
-  const folder = linkFolder(lasting);
-  const place = resolveBelow(root, folder);
-  if (!isThere(place)) return [];
-  const links = readdirSync(place, { withFileTypes: true, recursive: true }).flatMap((entry) => {
+export function linksTo(root: string, name: string, persistence: Lasting): readonly string[] {
+  const dir = linkFolder(persistence);
+  const hostPath = resolveBelow(root, dir);
+  if (!isThere(hostPath)) return [];
+  const links = readdirSync(hostPath, { withFileTypes: true, recursive: true }).flatMap((entry) => {
     const path = join(entry.parentPath, entry.name);
     const target = linkAt(path);
     if (target === undefined || target === '/dev/null') return [];
     if (entry.name !== name && basename(target) !== name) return [];
-    return [join(folder, path.slice(place.length))];
+    return [join(dir, path.slice(hostPath.length))];
   });
   return links.sort();
 }

@@ -22,10 +22,10 @@ export type UnitFileState =
 
 /** The unit file commands of systemctl(1). All methods throw UnitError. */
 export interface UnitFiles {
-  enable(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
-  disable(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
-  mask(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
-  unmask(unit: string, lasting: Lasting): Promise<readonly LinkChange[]>;
+  enable(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
+  disable(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
+  mask(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
+  unmask(unit: string, persistence: Lasting): Promise<readonly LinkChange[]>;
   /** Lists all installed unit files, sorted by name. */
   list(): Promise<readonly { readonly name: string; readonly state: UnitFileState }[]>;
   /** Returns undefined if the unit has no file. */
@@ -34,36 +34,36 @@ export interface UnitFiles {
   textsOf(unit: string): Promise<readonly { readonly path: string; readonly text: string }[]>;
 }
 
-const nowhere = '/dev/null';
+const maskTarget = '/dev/null';
 
 export function filesBelow(root: string): UnitFiles {
-  const checked =
-    <T>(carryOut: (unit: string, lasting: Lasting) => T) =>
-    (unit: string, lasting: Lasting): Promise<T> =>
+  const withNameCheck =
+    <T>(operation: (unit: string, persistence: Lasting) => T) =>
+    (unit: string, persistence: Lasting): Promise<T> =>
       new Promise((resolve) => {
         checkUnitName(unit);
-        resolve(carryOut(unit, lasting));
+        resolve(operation(unit, persistence));
       });
   return {
-    enable: checked((unit, lasting) => enable(root, unit, lasting)),
-    disable: checked((unit, lasting) => {
+    enable: withNameCheck((unit, persistence) => enable(root, unit, persistence)),
+    disable: withNameCheck((unit, persistence) => {
       requireFile(root, unit);
-      return disableUnit(root, unit, lasting).map((link) => ({ link }));
+      return disableUnit(root, unit, persistence).map((link) => ({ link }));
     }),
-    mask: checked((unit, lasting) => mask(root, unit, lasting)),
-    unmask: checked((unit, lasting) => unmask(root, unit, lasting)),
-    stateOf: (unit) => checked(() => stateOf(root, unit))(unit, { runtime: false }),
-    textsOf: (unit) => checked(() => textsOf(root, unit))(unit, { runtime: false }),
+    mask: withNameCheck((unit, persistence) => mask(root, unit, persistence)),
+    unmask: withNameCheck((unit, persistence) => unmask(root, unit, persistence)),
+    stateOf: (unit) => withNameCheck(() => readFileState(root, unit))(unit, { runtime: false }),
+    textsOf: (unit) => withNameCheck(() => readUnitTexts(root, unit))(unit, { runtime: false }),
     list: () =>
       Promise.resolve(
-        installedUnits(root).map((name) => ({ name, state: stateOf(root, name) ?? 'bad' })),
+        installedUnits(root).map((name) => ({ name, state: readFileState(root, name) ?? 'bad' })),
       ),
   };
 }
 
-function enable(root: string, unit: string, lasting: Lasting): readonly LinkChange[] {
+function enable(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
   requireFile(root, unit);
-  const result = enableUnit(root, unit, lasting);
+  const result = enableUnit(root, unit, persistence);
   if (result.kind === 'enabled') return result.made;
   throw new UnitError('E_UNIT_FILE', `Unit file ${filesOfUnit(root, unit)[0] ?? unit} is masked.`);
 }
@@ -73,41 +73,41 @@ function requireFile(root: string, unit: string): void {
   throw new UnitError('E_UNIT_FILE', `Unit file ${unit} does not exist.`);
 }
 
-function mask(root: string, unit: string, lasting: Lasting): readonly LinkChange[] {
-  const link = `${linkFolder(lasting)}/${unit}`;
-  const place = resolveBelow(root, link, { followLast: false });
-  if (isThere(place) && linkAt(place) !== nowhere) {
+function mask(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
+  const link = `${linkFolder(persistence)}/${unit}`;
+  const hostPath = resolveBelow(root, link, { followLast: false });
+  if (isThere(hostPath) && linkAt(hostPath) !== maskTarget) {
     throw new UnitError('E_UNIT_FILE', `File ${link} already exists.`);
   }
-  return makeLink(root, link, nowhere) ? [{ link, target: nowhere }] : [];
+  return makeLink(root, link, maskTarget) ? [{ link, target: maskTarget }] : [];
 }
 
-function unmask(root: string, unit: string, lasting: Lasting): readonly LinkChange[] {
-  const link = `${linkFolder(lasting)}/${unit}`;
-  const place = resolveBelow(root, link, { followLast: false });
-  if (linkAt(place) !== nowhere) return [];
-  rmSync(place);
+function unmask(root: string, unit: string, persistence: Lasting): readonly LinkChange[] {
+  const link = `${linkFolder(persistence)}/${unit}`;
+  const hostPath = resolveBelow(root, link, { followLast: false });
+  if (linkAt(hostPath) !== maskTarget) return [];
+  rmSync(hostPath);
   return [{ link }];
 }
 
 /** Implements `UnitFiles.stateOf`. (systemctl(1), is-enabled) */
-function stateOf(root: string, unit: string): UnitFileState | undefined {
+function readFileState(root: string, unit: string): UnitFileState | undefined {
   const [path] = filesOfUnit(root, unit);
   if (path === undefined) return undefined;
   const isTransient = path.startsWith('/run/');
-  if (linkAt(resolveBelow(root, path, { followLast: false })) === nowhere) {
+  if (linkAt(resolveBelow(root, path, { followLast: false })) === maskTarget) {
     return isTransient ? 'masked-runtime' : 'masked';
   }
   for (const runtime of [false, true]) {
-    const own = `${linkFolder({ runtime })}/${unit}`;
+    const directLink = `${linkFolder({ runtime })}/${unit}`;
     const links = linksTo(root, unit, { runtime });
-    if (links.some((link) => link !== own)) return runtime ? 'enabled-runtime' : 'enabled';
+    if (links.some((link) => link !== directLink)) return runtime ? 'enabled-runtime' : 'enabled';
     if (links.length > 0) return runtime ? 'linked-runtime' : 'linked';
   }
-  return uninstalled(root, unit);
+  return unlinkedState(root, unit);
 }
 
-function uninstalled(root: string, name: string): UnitFileState {
+function unlinkedState(root: string, name: string): UnitFileState {
   let unit: Unit;
   try {
     const loaded = loadUnit(root, name);
@@ -116,29 +116,32 @@ function uninstalled(root: string, name: string): UnitFileState {
   } catch {
     return 'bad';
   }
-  const asks = (option: string): boolean => unit.names('Install', option).length > 0;
-  if (['WantedBy', 'RequiredBy', 'Alias'].some(asks)) return 'disabled';
-  return asks('Also') ? 'indirect' : 'static';
+  const hasInstallOption = (option: string): boolean => unit.names('Install', option).length > 0;
+  if (['WantedBy', 'RequiredBy', 'Alias'].some(hasInstallOption)) return 'disabled';
+  return hasInstallOption('Also') ? 'indirect' : 'static';
 }
 
-function textsOf(
+function readUnitTexts(
   root: string,
   unit: string,
 ): readonly { readonly path: string; readonly text: string }[] {
   return filesOfUnit(root, unit).map((path) => {
-    const place = resolveBelow(root, path);
-    return { path, text: isThere(place) && lstatSync(place).isFile() ? readText(place, path) : '' };
+    const hostPath = resolveBelow(root, path);
+    return {
+      path,
+      text: isThere(hostPath) && lstatSync(hostPath).isFile() ? readText(hostPath, path) : '',
+    };
   });
 }
 
 function installedUnits(root: string): readonly string[] {
-  const found = new Set<string>();
+  const names = new Set<string>();
   for (const path of searchPath) {
-    const folder = resolveBelow(root, path);
-    if (!isThere(folder) || !lstatSync(folder).isDirectory()) continue;
-    for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      if (!entry.isDirectory() && isUnitName(entry.name)) found.add(entry.name);
+    const dir = resolveBelow(root, path);
+    if (!isThere(dir) || !lstatSync(dir).isDirectory()) continue;
+    for (const entry of readdirSync(dir, { withFileTypes: true })) {
+      if (!entry.isDirectory() && isUnitName(entry.name)) names.add(entry.name);
     }
   }
-  return [...found].sort();
+  return [...names].sort();
 }

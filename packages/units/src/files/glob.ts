@@ -5,19 +5,21 @@ import { isThere, resolveBelow } from './rooted.js';
 /** Whether any path under `root` matches `pattern`. */
 export function matchesBelow(root: string, pattern: string): boolean {
   const parts = pattern.split('/').filter((part) => part !== '');
-  const search = (folder: string, [part, ...rest]: readonly string[]): boolean => {
-    if (part === undefined) return isThere(resolveBelow(root, folder, { followLast: false }));
-    return namesLike(root, folder, part).some((name) => search(`${folder}/${name}`, rest));
+  const search = (dir: string, [part, ...rest]: readonly string[]): boolean => {
+    if (part === undefined) return isThere(resolveBelow(root, dir, { followLast: false }));
+    return matchingNames(root, dir, part).some((name) => search(`${dir}/${name}`, rest));
   };
   return search('', parts);
 }
 
-function namesLike(root: string, folder: string, part: string): readonly string[] {
+function matchingNames(root: string, dir: string, part: string): readonly string[] {
   if (!/[*?[\\]/.test(part)) return [part];
-  const like = patternOf(part);
+  const regExp = patternOf(part);
   try {
-    const names = readdirSync(resolveBelow(root, folder));
-    return names.filter((name) => like.test(name) && name.startsWith('.') === part.startsWith('.'));
+    const names = readdirSync(resolveBelow(root, dir));
+    return names.filter(
+      (name) => regExp.test(name) && name.startsWith('.') === part.startsWith('.'),
+    );
   } catch {
     return [];
   }
@@ -25,17 +27,18 @@ function namesLike(root: string, folder: string, part: string): readonly string[
 
 /** The returned expression must match the entire name. */
 export function patternOf(part: string): RegExp {
-  return new RegExp(`^${expression(part)}$`, 'su');
+  return new RegExp(`^${globToRegExpSource(part)}$`, 'su');
 }
 
-function expression(part: string): string {
+function globToRegExpSource(part: string): string {
   return part.replace(
     /\\(.)|\[([!^]?)(\]?[^\]]*)\]|[\s\S]/gu,
-    (all, escaped?: string, not?: string, set?: string) => {
-      if (set !== undefined) return `[${not === '' ? '' : '^'}${set.replace(/[\\[\]]/g, '\\$&')}]`;
-      if (all === '*') return '.*';
-      if (all === '?') return '.';
-      return (escaped ?? all).replace(/[\\^$.*+?()[\]{}|/]/, '\\$&');
+    (match, escaped?: string, negation?: string, set?: string) => {
+      if (set !== undefined)
+        return `[${negation === '' ? '' : '^'}${set.replace(/[\\[\]]/g, '\\$&')}]`;
+      if (match === '*') return '.*';
+      if (match === '?') return '.';
+      return (escaped ?? match).replace(/[\\^$.*+?()[\]{}|/]/, '\\$&');
     },
   );
 }

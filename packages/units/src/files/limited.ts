@@ -10,9 +10,9 @@ const fileBytesMax = 4 * 1024 * 1024;
  * `path` is the name to show in errors. Throws UnitError E_UNIT_FILE if the file exceeds the limit,
  * and rethrows system errors.
  */
-export function readNodeFile(place: string, path: string): Buffer {
+export function readNodeFile(hostPath: string, path: string): Buffer {
   try {
-    return readLimitedSync(place, fileBytesMax);
+    return readLimitedSync(hostPath, fileBytesMax);
   } catch (cause) {
     if (!(cause instanceof TooLargeError)) throw cause;
     throw new UnitError('E_UNIT_FILE', `${path}: ${cause.message}`, { cause });

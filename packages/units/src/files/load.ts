@@ -34,50 +34,56 @@ export function loadUnit(root: string, name: string): LoadedUnit {
 }
 
 function readUnit(root: string, name: string): LoadedUnit {
-  const [found, ...others] = filesOfUnit(root, name);
-  if (found === undefined) return { kind: 'not-found' };
-  if (isMask(resolveBelow(root, found, { followLast: false }))) return { kind: 'masked' };
-  const place = resolveBelow(root, found);
-  if (!isThere(place)) return { kind: 'not-found' };
-  const text = readText(place, found);
+  const [mainPath, ...dropInPaths] = filesOfUnit(root, name);
+  if (mainPath === undefined) return { kind: 'not-found' };
+  if (isMask(resolveBelow(root, mainPath, { followLast: false }))) return { kind: 'masked' };
+  const hostPath = resolveBelow(root, mainPath);
+  if (!isThere(hostPath)) return { kind: 'not-found' };
+  const text = readText(hostPath, mainPath);
   if (text === '') return { kind: 'masked' };
   const ignored: string[] = [];
   const onIgnored = (warning: string): void => void ignored.push(warning);
-  const assignments = parseUnitFile(text, found, onIgnored);
-  for (const dropIn of others) {
-    const file = readText(resolveBelow(root, dropIn), dropIn);
-    for (const one of parseUnitFile(file, dropIn, onIgnored)) assignments.push(one);
+  const assignments = parseUnitFile(text, mainPath, onIgnored);
+  for (const dropIn of dropInPaths) {
+    const dropInText = readText(resolveBelow(root, dropIn), dropIn);
+    for (const assignment of parseUnitFile(dropInText, dropIn, onIgnored))
+      assignments.push(assignment);
   }
-  return { kind: 'loaded', unit: new Unit(name, assignments, ignored), path: found };
+  return { kind: 'loaded', unit: new Unit(name, assignments, ignored), path: mainPath };
 }
 
 /** Returns the path of the unit's main file, followed by its drop-ins in the order in which they apply. */
 export function filesOfUnit(root: string, name: string): readonly string[] {
   if (!isFileName(name)) return [];
-  const template = templateOf(name);
-  const found = find(root, name) ?? (template === undefined ? undefined : find(root, template));
-  if (found === undefined) return [];
-  return [found, ...dropIns(root, template === undefined ? [name] : [template, name])];
+  const template = templateName(name);
+  const mainPath =
+    findInSearchPath(root, name) ??
+    (template === undefined ? undefined : findInSearchPath(root, template));
+  if (mainPath === undefined) return [];
+  return [mainPath, ...findDropIns(root, template === undefined ? [name] : [template, name])];
 }
 
 /** Returns the name of the unit that an Alias= link points to. Any other name is returned unchanged. */
 export function realName(root: string, name: string): string {
   if (!isFileName(name)) return name;
-  const found = find(root, name);
+  const mainPath = findInSearchPath(root, name);
   const link =
-    found === undefined ? undefined : linkAt(resolveBelow(root, found, { followLast: false }));
-  const real = basename(link ?? name);
-  const isAlias = real !== name && extname(real) === extname(name) && !real.includes('@.');
-  return isAlias && find(root, real) !== undefined ? real : name;
+    mainPath === undefined
+      ? undefined
+      : linkAt(resolveBelow(root, mainPath, { followLast: false }));
+  const targetName = basename(link ?? name);
+  const isAlias =
+    targetName !== name && extname(targetName) === extname(name) && !targetName.includes('@.');
+  return isAlias && findInSearchPath(root, targetName) !== undefined ? targetName : name;
 }
 
 /**
  * Reads a unit file or environment file, in whichever encoding an editor saved it. `path` is the
  * name to show in errors.
  */
-export function readText(place: string, path: string): string {
+export function readText(hostPath: string, path: string): string {
   try {
-    return decodeText(readNodeFile(place, path));
+    return decodeText(readNodeFile(hostPath, path));
   } catch (cause) {
     if (!(cause instanceof TextEncodingError)) throw cause;
     throw new UnitError('E_UNIT_FILE', `${path}: ${cause.message}`, { cause });
@@ -91,22 +97,22 @@ export function hasDropIn(root: string, name: string, dropIn: string): boolean {
 
 /** Returns the sorted unit names in the `NAME.wants` or `NAME.requires` directories of the entire search path. */
 export function linkedUnits(root: string, name: string, kind: 'wants' | 'requires'): string[] {
-  const found = new Set<string>();
+  const names = new Set<string>();
   for (const path of searchPath) {
-    for (const file of filesOf(resolveBelow(root, `${path}/${name}.${kind}`))) found.add(file);
+    for (const file of listDir(resolveBelow(root, `${path}/${name}.${kind}`))) names.add(file);
   }
-  return [...found].sort();
+  return [...names].sort();
 }
 
 /** Returns `a@.service` for `a@1.service`, or undefined if `name` is not an instance. */
-function templateOf(name: string): string | undefined {
+function templateName(name: string): string | undefined {
   const match = /^([^@]+@)(.+)(\.[a-z]+)$/.exec(name);
   return match === null ? undefined : `${match[1] ?? ''}${match[3] ?? ''}`;
 }
 
-function find(root: string, name: string): string | undefined {
+function findInSearchPath(root: string, name: string): string | undefined {
   return searchPath
-    .map((folder) => `${folder}/${name}`)
+    .map((dir) => `${dir}/${name}`)
     .find((path) => isThere(resolveBelow(root, path, { followLast: false })));
 }
 
@@ -114,21 +120,21 @@ function find(root: string, name: string): string | undefined {
  * Returns the drop-ins sorted by file name. For equal names, an earlier search path directory wins,
  * and an instance wins over its template.
  */
-function dropIns(root: string, names: readonly string[]): readonly string[] {
+function findDropIns(root: string, names: readonly string[]): readonly string[] {
   const byName = new Map<string, string>();
   for (const name of names) {
     for (const path of [...searchPath].reverse()) {
-      const folder = `${path}/${name}.d`;
-      for (const file of filesOf(resolveBelow(root, folder))) {
-        if (file.endsWith('.conf')) byName.set(file, join(folder, file));
+      const dir = `${path}/${name}.d`;
+      for (const file of listDir(resolveBelow(root, dir))) {
+        if (file.endsWith('.conf')) byName.set(file, join(dir, file));
       }
     }
   }
   return [...byName].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, path]) => path);
 }
 
-function filesOf(folder: string): readonly string[] {
-  return isThere(folder) && lstatSync(folder).isDirectory() ? readdirSync(folder) : [];
+function listDir(dir: string): readonly string[] {
+  return isThere(dir) && lstatSync(dir).isDirectory() ? readdirSync(dir) : [];
 }
 
 function isMask(path: string): boolean {

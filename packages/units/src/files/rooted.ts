@@ -17,27 +17,27 @@ export function resolveBelow(
   options: { readonly followLast: boolean } = { followLast: true },
 ): string {
   const base = resolve(root);
-  const pending = parts(posix.normalize(`/${path}`));
-  let below: string[] = [];
-  let links = 0;
+  const pending = splitPath(posix.normalize(`/${path}`));
+  let resolved: string[] = [];
+  let linkCount = 0;
   while (pending.length > 0) {
     const part = pending.shift() ?? '';
     if (part === '..') {
-      below.pop();
+      resolved.pop();
       continue;
     }
-    const place = join(base, ...below, part);
-    const link = pending.length > 0 || options.followLast ? linkAt(place) : undefined;
+    const hostPath = join(base, ...resolved, part);
+    const link = pending.length > 0 || options.followLast ? linkAt(hostPath) : undefined;
     if (link === undefined) {
-      below.push(part);
+      resolved.push(part);
       continue;
     }
-    links += 1;
-    if (links > linksMax) throw new Error(`${path}: more than ${linksMax} symbolic links`);
-    if (link.startsWith('/')) below = [];
-    pending.unshift(...parts(link));
+    linkCount += 1;
+    if (linkCount > linksMax) throw new Error(`${path}: more than ${linksMax} symbolic links`);
+    if (link.startsWith('/')) resolved = [];
+    pending.unshift(...splitPath(link));
   }
-  return join(base, ...below);
+  return join(base, ...resolved);
 }
 
 /** Whether anything exists at `path`, even a dangling symbolic link. */
@@ -55,14 +55,14 @@ export function isFileName(name: string): boolean {
   return name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name) && name.length < 256;
 }
 
-function parts(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split('/').filter((part) => part !== '' && part !== '.');
 }
 
 /** Returns undefined if the path is not a symbolic link. */
-export function linkAt(place: string): string | undefined {
+export function linkAt(hostPath: string): string | undefined {
   try {
-    return lstatSync(place).isSymbolicLink() ? readlinkSync(place) : undefined;
+    return lstatSync(hostPath).isSymbolicLink() ? readlinkSync(hostPath) : undefined;
   } catch {
     return undefined;
   }

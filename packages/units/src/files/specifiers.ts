@@ -10,11 +10,11 @@ export type SpecifierValues = {
 };
 
 /** Throws UnitError for an unknown specifier. */
-export function expandSpecifiers(text: string, values: SpecifierValues, where: string): string {
+export function expandSpecifiers(text: string, values: SpecifierValues, location: string): string {
   const base = values.unit.replace(/\.[a-z]+$/, '');
-  const at = base.indexOf('@');
-  const prefix = at < 0 ? base : base.slice(0, at);
-  const instance = at < 0 ? '' : base.slice(at + 1);
+  const atIndex = base.indexOf('@');
+  const prefix = atIndex < 0 ? base : base.slice(0, atIndex);
+  const instance = atIndex < 0 ? '' : base.slice(atIndex + 1);
   const table: Readonly<Record<string, string>> = {
     n: values.unit,
     N: base,
@@ -37,7 +37,7 @@ export function expandSpecifiers(text: string, values: SpecifierValues, where: s
     T: '/tmp',
     V: '/var/tmp',
     v: release(),
-    f: `/${unescapeName(at < 0 ? prefix : instance).replace(/^\/+/, '')}`,
+    f: `/${unescapeName(atIndex < 0 ? prefix : instance).replace(/^\/+/, '')}`,
     j: prefix.slice(prefix.lastIndexOf('-') + 1),
     J: unescapeName(prefix.slice(prefix.lastIndexOf('-') + 1)),
     '%': '%',
@@ -47,7 +47,7 @@ export function expandSpecifiers(text: string, values: SpecifierValues, where: s
     // Only letters and digits can be specifiers, so "20%/1min" is left unchanged.
     if (value === undefined && !/[A-Za-z0-9]/.test(letter)) return match;
     if (value === undefined) {
-      throw new UnitError('E_UNIT_FILE', `${where}: unknown specifier ${match}`);
+      throw new UnitError('E_UNIT_FILE', `${location}: unknown specifier ${match}`);
     }
     return value;
   });

@@ -26,14 +26,14 @@ export type Assignment = {
 };
 
 /** Describes an ignored line of a unit file, without the file name. */
-type Remark = {
+type IgnoredLine = {
   readonly line: number;
   readonly message: string;
   readonly key?: string;
 };
 
 /** `warning` starts with the file and line. `ignoredLine` is set if every systemd version ignores the line too. */
-export type OnIgnored = (warning: string, remark?: Remark) => void;
+export type OnIgnored = (warning: string, ignoredLine?: IgnoredLine) => void;
 
 /**
  * Returns the assignments of one file, in order. Skips the lines that systemd ignores, and reports
@@ -44,50 +44,50 @@ export function parseUnitFile(
   file: string,
   onIgnored: OnIgnored = () => undefined,
 ): Assignment[] {
-  const found: Assignment[] = [];
+  const assignments: Assignment[] = [];
   const lines = text.replace(/^\ufeff/, '').split(/\r?\n/);
   let section = '';
   for (let i = 0; i < lines.length; i += 1) {
     const start = i;
     let line = (lines[i] ?? '').trimStart();
     if (line === '' || line.startsWith('#') || line.startsWith(';')) continue;
-    const before: string[] = [];
-    while (continues(line)) {
+    const previousLines: string[] = [];
+    while (hasContinuation(line)) {
       // The backslash and newline become one space. Comment lines in between are skipped.
-      before.push(line.slice(0, -1));
+      previousLines.push(line.slice(0, -1));
       do i += 1;
       while (i < lines.length && /^\s*[#;]/.test(lines[i] ?? ''));
       line = (lines[i] ?? '').trimStart();
     }
-    line = [...before, line].join(' ').trim();
+    line = [...previousLines, line].join(' ').trim();
     if (line.startsWith('[')) {
       if (!line.endsWith(']'))
-        throw broken(file, start + 1, `"${line}" is not a valid [Section] header`);
+        throw syntaxError(file, start + 1, `"${line}" is not a valid [Section] header`);
       section = line.slice(1, -1);
       continue;
     }
     const equals = line.indexOf('=');
     if (section === '' || equals < 1) {
-      const why = section === '' ? 'it is outside any [Section]' : 'it is not KEY=VALUE';
-      const message = `"${line}" is ignored: ${why}${perhapsContinued(found.at(-1))}`;
+      const reason = section === '' ? 'it is outside any [Section]' : 'it is not KEY=VALUE';
+      const message = `"${line}" is ignored: ${reason}${perhapsContinued(assignments.at(-1))}`;
       onIgnored(`${file}:${start + 1}: ${message}`, { line: start + 1, message });
       continue;
     }
     const key = line.slice(0, equals).trim();
-    found.push({ section, key, value: line.slice(equals + 1).trim(), file, line: start + 1 });
+    assignments.push({ section, key, value: line.slice(equals + 1).trim(), file, line: start + 1 });
   }
-  return found;
+  return assignments;
 }
 
 /** Returns a hint if the previous value may have been meant to continue on this line. */
-export function perhapsContinued(before: Assignment | undefined): string {
-  return before === undefined || !/^(Exec|Environment)/.test(before.key)
+export function perhapsContinued(previous: Assignment | undefined): string {
+  return previous === undefined || !/^(Exec|Environment)/.test(previous.key)
     ? ''
     : '. The previous line may be missing a trailing \\';
 }
 
 /** Whether the line ends with an unescaped backslash, that is, with an odd number of them. */
-function continues(line: string): boolean {
+function hasContinuation(line: string): boolean {
   return line.endsWith('\\') && (/(?<!\\)\\+$/.exec(line)?.[0].length ?? 0) % 2 === 1;
 }
 
@@ -104,13 +104,13 @@ export class Unit {
     this.name = name;
     this.assignments = assignments;
     this.ignored = ignored;
-    for (const one of assignments) {
-      const section = this.#values.get(one.section) ?? new Map<string, Assignment[]>();
-      this.#values.set(one.section, section);
-      const others = section.get(one.key);
-      if (one.value === '') section.delete(one.key);
-      else if (others === undefined) section.set(one.key, [one]);
-      else others.push(one);
+    for (const assignment of assignments) {
+      const section = this.#values.get(assignment.section) ?? new Map<string, Assignment[]>();
+      this.#values.set(assignment.section, section);
+      const existing = section.get(assignment.key);
+      if (assignment.value === '') section.delete(assignment.key);
+      else if (existing === undefined) section.set(assignment.key, [assignment]);
+      else existing.push(assignment);
     }
   }
 
@@ -155,17 +155,19 @@ const unitsMs: readonly (readonly [RegExp, number])[] = [
 export function parseTimeSpan(text: string, unitMs = 1_000): number | undefined {
   const trimmed = text.trim();
   if (trimmed === 'infinity') return Infinity;
-  const part = /\+?(\d+(?:\.\d+)?|\.\d+)(?![\d.+])\s*([^\s\d.+]*)\s*/y;
+  const termPattern = /\+?(\d+(?:\.\d+)?|\.\d+)(?![\d.+])\s*([^\s\d.+]*)\s*/y;
   let total = 0;
   do {
-    const [, number, unit = ''] = part.exec(trimmed) ?? [];
+    const [, number, unit = ''] = termPattern.exec(trimmed) ?? [];
     const factor = unit === '' ? unitMs : unitsMs.find(([names]) => names.test(unit))?.[1];
     if (number === undefined || factor === undefined) return undefined;
     total += Number(number) * factor;
-  } while (part.lastIndex < trimmed.length);
+  } while (termPattern.lastIndex < trimmed.length);
   return total;
 }
 
-function broken(file: string, line: number, why: string): UnitError {
-  return new UnitError('E_UNIT_FILE', `${file}:${line}: ${why}`, { details: { file, line, why } });
+function syntaxError(file: string, line: number, reason: string): UnitError {
+  return new UnitError('E_UNIT_FILE', `${file}:${line}: ${reason}`, {
+    details: { file, line, why: reason },
+  });
 }

@@ -7,7 +7,7 @@ export type KindOptions = {
   readonly unit: Unit;
   readonly values: OptionValues;
   /** Expands %-specifiers. `location` is shown in errors. */
-  readonly expand: (text: string, where?: string) => string;
+  readonly expand: (text: string, location?: string) => string;
   readonly onIgnored: (warning: string) => void;
 };
 
@@ -19,16 +19,16 @@ export function readList<T>(
   { unit }: KindOptions,
   section: string,
   names: Readonly<Record<string, unknown>>,
-  read: (one: Assignment) => T | undefined,
+  read: (assignment: Assignment) => T | undefined,
 ): readonly T[] {
-  let found: T[] = [];
-  for (const one of unit.assignments) {
-    if (one.section !== section || !Object.hasOwn(names, one.key)) continue;
-    const value = one.value === '' ? undefined : read(one);
-    if (one.value === '') found = [];
-    else if (value !== undefined) found.push(value);
+  let results: T[] = [];
+  for (const assignment of unit.assignments) {
+    if (assignment.section !== section || !Object.hasOwn(names, assignment.key)) continue;
+    const value = assignment.value === '' ? undefined : read(assignment);
+    if (assignment.value === '') results = [];
+    else if (value !== undefined) results.push(value);
   }
-  return found;
+  return results;
 }
 
 /** Returns the unit that a timer, path or socket unit starts. Defaults to the service of the same name. */
@@ -38,13 +38,17 @@ export function triggeredName(
   key = 'Unit',
 ): string {
   const type = typeOf(unit.name);
-  const own = `${unit.name.slice(0, -type.length)}service`;
-  const set = unit.list(section, key).at(-1);
-  if (set === undefined) return own;
-  const where = `${set.file}:${set.line}`;
-  const name = expand(set.value, where);
+  const defaultName = `${unit.name.slice(0, -type.length)}service`;
+  const assignment = unit.list(section, key).at(-1);
+  if (assignment === undefined) return defaultName;
+  const location = `${assignment.file}:${assignment.line}`;
+  const name = expand(assignment.value, location);
   if (isUnitName(name) && typeOf(name) !== type) return name;
-  const why = isUnitName(name) ? `a ${type} cannot start another ${type}` : 'not a valid unit name';
-  onIgnored(`${where}: ${key}=${set.value} is ignored: ${why}. It starts ${own} instead`);
-  return own;
+  const reason = isUnitName(name)
+    ? `a ${type} cannot start another ${type}`
+    : 'not a valid unit name';
+  onIgnored(
+    `${location}: ${key}=${assignment.value} is ignored: ${reason}. It starts ${defaultName} instead`,
+  );
+  return defaultName;
 }

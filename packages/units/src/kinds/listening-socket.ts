@@ -16,13 +16,13 @@ export type ListeningSocket = {
   close(): void;
 };
 
-type Opening =
+type SocketSpec =
   | { readonly kind: 'tcp' | 'udp'; readonly host: string; readonly port: number }
   /** The socket is created in `dir`, under a `name` that must be unique. */
   | { readonly kind: 'unix'; readonly folder: string; readonly name: string };
 
 /** Kept as a string so that it runs no matter how the supervisor is bundled. */
-const script = `
+const helperScript = `
 const { kind, host, port, name, backlog } = JSON.parse(process.argv[1]);
 const fail = ({ code }) => process.send({ code }, () => process.exit());
 // Die now. The next event-loop iteration would accept connections, and a clean exit would unlink a Unix socket.
@@ -47,22 +47,22 @@ export function uniqueName(): string {
 }
 
 /** Rejects with an error whose message is the system error code. */
-export async function openSocket(opening: Opening, backlog: number): Promise<ListeningSocket> {
-  const handle = await receive(opening, backlog);
-  await unblock(handle.fd);
+export async function openSocket(spec: SocketSpec, backlog: number): Promise<ListeningSocket> {
+  const handle = await receiveFromHelper(spec, backlog);
+  await setBlocking(handle.fd);
   const inode = fstatSync(handle.fd).ino;
-  return { kind: opening.kind, fd: handle.fd, inode, close: () => handle.close() };
+  return { kind: spec.kind, fd: handle.fd, inode, close: () => handle.close() };
 }
 
-function receive(opening: Opening, backlog: number): Promise<Handle> {
-  const words = ['--no-deprecation', '-e', script, JSON.stringify({ ...opening, backlog })];
+function receiveFromHelper(spec: SocketSpec, backlog: number): Promise<Handle> {
+  const args = ['--no-deprecation', '-e', helperScript, JSON.stringify({ ...spec, backlog })];
   const options: SpawnOptions = {
-    cwd: opening.kind === 'unix' ? opening.folder : '/',
+    cwd: spec.kind === 'unix' ? spec.folder : '/',
     env: {},
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   };
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, words, options);
+    const child = spawn(process.execPath, args, options);
     let received: Handle | undefined;
     child.on('message', (message, handle: unknown) => {
       const { code } = message as { readonly code?: string };
@@ -83,7 +83,7 @@ function receive(opening: Opening, backlog: number): Promise<Handle> {
 }
 
 /** Spawning a process puts its stdin into blocking mode. The mode belongs to the socket, so it applies here too. */
-function unblock(fd: number): Promise<void> {
+function setBlocking(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn('/bin/sh', ['-c', ':'], { stdio: [fd, 'ignore', 'ignore'] });
     child.on('error', reject);
@@ -97,7 +97,9 @@ export function hasTraffic(sockets: readonly ListeningSocket[]): boolean {
   return sockets.some(({ kind, inode }) => {
     const rows = tables.get(kind) ?? readTable(kind);
     tables.set(kind, rows);
-    return kind === 'unix' ? isDialled(rows, String(inode)) : isFilled(rows, String(inode));
+    return kind === 'unix'
+      ? hasPendingConnection(rows, String(inode))
+      : hasQueuedInput(rows, String(inode));
   });
 }
 
@@ -112,13 +114,13 @@ function readTable(kind: ListeningSocket['kind']): readonly (readonly string[])[
 }
 
 /** Whether the receive queue holds connections or bytes. It is the second part of tx_queue:rx_queue. */
-function isFilled(rows: readonly (readonly string[])[], inode: string): boolean {
+function hasQueuedInput(rows: readonly (readonly string[])[], inode: string): boolean {
   const queues = rows.find((row) => row[9] === inode)?.[4] ?? '';
   return /:0*[1-9A-F]/i.test(queues);
 }
 
 /** An unaccepted connection is listed with the socket's path, in the connecting state (02). */
-function isDialled(rows: readonly (readonly string[])[], inode: string): boolean {
+function hasPendingConnection(rows: readonly (readonly string[])[], inode: string): boolean {
   const path = rows.find((row) => row[6] === inode)?.[7];
   return rows.some((row) => row[5] === '02' && row[7] === path && row[6] !== inode);
 }

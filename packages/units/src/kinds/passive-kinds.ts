@@ -15,7 +15,7 @@ export const passiveKinds: ReadonlyMap<string, (options: KindOptions) => Passive
   [
     ['path', readPath],
     ['socket', readSocket],
-    ['target', () => ({ watch: watchNothing })],
+    ['target', () => ({ watch: targetWatcher })],
     ['timer', readTimer],
   ],
 );
@@ -33,13 +33,13 @@ export function readPassive(
   if (read === undefined) return undefined;
   ignoredOptions(unit).forEach(onIgnored);
   const values = new OptionValues(unit, onIgnored);
-  const expand = (text: string, where = unit.name): string =>
-    expandSpecifiers(text, { ...specifiers, unit: unit.name }, where);
+  const expand = (text: string, location = unit.name): string =>
+    expandSpecifiers(text, { ...specifiers, unit: unit.name }, location);
   return read({ unit, values, expand, onIgnored });
 }
 
 /** A target watches nothing. It only pulls in the units that it wants and requires. */
-function watchNothing({ state }: WatchParts): Watch {
+function targetWatcher({ state }: WatchParts): Watch {
   return {
     begin: () => {
       state.set('active', 'active', { reason: undefined });

@@ -44,7 +44,7 @@ export type WatchParts = {
 export type PassiveUnitFile = {
   /** The name of the unit to start. */
   readonly triggers?: string;
-  readonly watch: (parts: WatchParts) => Watch;
+  readonly watch: (context: WatchParts) => Watch;
 };
 
 /** The behavior of a passive unit while it is active. The watcher sets the unit's sub-states itself. */
@@ -75,14 +75,14 @@ export class PassiveUnit implements RunningUnit {
   readonly pid = undefined;
   readonly pidInside = undefined;
   readonly #options: PassiveUnitOptions;
-  readonly #watch: Watch;
-  #beginning: Promise<void> = Promise.resolve();
+  readonly #watcher: Watch;
+  #starting: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
   constructor(options: PassiveUnitOptions) {
     this.#options = options;
     this.state = new ServiceState(options.clock, undefined, options.onChange);
-    this.#watch = options.watch(this.state);
+    this.#watcher = options.watch(this.state);
   }
 
   get isStopping(): boolean {
@@ -92,18 +92,18 @@ export class PassiveUnit implements RunningUnit {
   get trigger(): Trigger | undefined {
     const { triggers } = this.#options;
     if (triggers === undefined) return undefined;
-    return { unit: triggers, ...(this.state.active === 'active' ? this.#watch.times : {}) };
+    return { unit: triggers, ...(this.state.active === 'active' ? this.#watcher.times : {}) };
   }
 
   get passed(): readonly PassedSocket[] | undefined {
-    return this.#watch.passed;
+    return this.#watcher.passed;
   }
 
   async start(): Promise<JobResult> {
     const { name, journal } = this.#options;
     try {
-      this.#beginning = this.#watch.begin();
-      await this.#beginning;
+      this.#starting = this.#watcher.begin();
+      await this.#starting;
     } catch (error) {
       const reason = errorMessage(error);
       journal.warn(`${name}: Failed with result 'resources'.`, { reason });
@@ -125,9 +125,9 @@ export class PassiveUnit implements RunningUnit {
   async #stop(): Promise<void> {
     const { name, journal } = this.#options;
     // Wait for a pending start, so that anything it opens gets closed.
-    await this.#beginning.catch(() => undefined);
+    await this.#starting.catch(() => undefined);
     const wasActive = this.state.active === 'active';
-    this.#watch.end();
+    this.#watcher.end();
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.state.set('inactive', 'dead', { reason: undefined });
   }
@@ -148,7 +148,7 @@ export class PassiveUnit implements RunningUnit {
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     if (this.state.active !== 'active') return;
-    if (signal === 'SIGSTOP') this.#watch.pause();
-    else this.#watch.goOn();
+    if (signal === 'SIGSTOP') this.#watcher.pause();
+    else this.#watcher.goOn();
   }
 }

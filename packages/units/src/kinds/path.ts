@@ -18,7 +18,7 @@ type WatchedPath = {
   readonly path: string;
 };
 
-const events: Readonly<Record<string, WatchedPath['event']>> = {
+const eventByOption: Readonly<Record<string, WatchedPath['event']>> = {
   PathExists: 'exists',
   PathExistsGlob: 'exists-glob',
   DirectoryNotEmpty: 'not-empty',
@@ -28,9 +28,9 @@ const events: Readonly<Record<string, WatchedPath['event']>> = {
 
 export function readPath(options: KindOptions): PassiveUnitFile {
   const { unit, values, expand, onIgnored } = options;
-  const paths = readList(options, 'Path', events, ({ key, value, file, line }) => {
+  const paths = readList(options, 'Path', eventByOption, ({ key, value, file, line }) => {
     const path = expand(value, `${file}:${line}`);
-    const event = events[key];
+    const event = eventByOption[key];
     if (event !== undefined && path.startsWith('/')) return { event, path };
     onIgnored(`${file}:${line}: ${key}=${value} is ignored: the path must be absolute`);
     return undefined;
@@ -40,33 +40,33 @@ export function readPath(options: KindOptions): PassiveUnitFile {
     throw new UnitError('E_UNIT_FILE', message);
   }
   const mode = values.mode('DirectoryMode', 'Path') ?? 0o755;
-  const folderMode = values.isSet('MakeDirectory', false, 'Path') ? mode : undefined;
+  const dirMode = values.isSet('MakeDirectory', false, 'Path') ? mode : undefined;
   return {
     triggers: triggeredName(options, 'Path'),
-    watch: (parts) => new PollingWatch(new PathEvents(paths, folderMode, parts.root), parts),
+    watch: (context) => new PollingWatch(new PathEvents(paths, dirMode, context.root), context),
   };
 }
 
 /** A path's fingerprint at the last poll, and the last one that was stable. */
-type Seen = { last: string; quiet: string };
+type Fingerprints = { last: string; quiet: string };
 
 class PathEvents implements PolledEvents {
   readonly waiting = 'waiting';
   readonly lookMs = 200;
   readonly #paths: readonly WatchedPath[];
   /** If set, watched directories are first created with this mode. */
-  readonly #folderMode: number | undefined;
+  readonly #dirMode: number | undefined;
   readonly #root: string;
-  readonly #seen = new Map<WatchedPath, Seen>();
+  readonly #fingerprints = new Map<WatchedPath, Fingerprints>();
 
-  constructor(paths: readonly WatchedPath[], folderMode: number | undefined, root: string) {
+  constructor(paths: readonly WatchedPath[], dirMode: number | undefined, root: string) {
     this.#paths = paths;
-    this.#folderMode = folderMode;
+    this.#dirMode = dirMode;
     this.#root = root;
   }
 
   open(): void {
-    const mode = this.#folderMode;
+    const mode = this.#dirMode;
     for (const { event, path } of mode === undefined ? [] : this.#paths) {
       if (event === 'exists' || event === 'exists-glob') continue;
       mkdirSync(resolveBelow(this.#root, path), { recursive: true, mode });
@@ -76,30 +76,30 @@ class PathEvents implements PolledEvents {
   /** Only changes after this call count. */
   reset(): void {
     for (const path of this.#paths) {
-      const now = this.#print(path);
-      this.#seen.set(path, { last: now, quiet: now });
+      const current = this.#fingerprint(path);
+      this.#fingerprints.set(path, { last: current, quiet: current });
     }
   }
 
   happen(): boolean {
     // Check every path without short-circuiting, so that each change fires only once.
-    return this.#paths.filter((path) => this.#happens(path)).length > 0;
+    return this.#paths.filter((path) => this.#hasFired(path)).length > 0;
   }
 
   persist(): boolean {
-    return this.#paths.some((path) => isState(path) && this.#happens(path));
+    return this.#paths.some((path) => isStateEvent(path) && this.#hasFired(path));
   }
 
   /** A path with a symlink loop counts as missing. */
-  #happens(watched: WatchedPath): boolean {
+  #hasFired(watched: WatchedPath): boolean {
     try {
-      return this.#isSo(watched);
+      return this.#checkPath(watched);
     } catch {
       return false;
     }
   }
 
-  #isSo(watched: WatchedPath): boolean {
+  #checkPath(watched: WatchedPath): boolean {
     const { event, path } = watched;
     switch (event) {
       case 'exists':
@@ -107,51 +107,56 @@ class PathEvents implements PolledEvents {
       case 'exists-glob':
         return matchesBelow(this.#root, path);
       case 'not-empty':
-        return namesIn(placeOf(path, this.#root)).length > 0;
+        return listDir(placeOf(path, this.#root)).length > 0;
       case 'modified':
       case 'changed':
-        return this.#differs(watched);
+        return this.#hasChanged(watched);
       default:
         return event satisfies never;
     }
   }
 
   /** A file that is being written counts as changed only once two consecutive polls see the same fingerprint. */
-  #differs(watched: WatchedPath): boolean {
-    const now = this.#print(watched);
-    const { last, quiet } = this.#seen.get(watched) ?? { last: now, quiet: now };
-    const isQuiet = watched.event === 'modified' || now === last;
-    this.#seen.set(watched, { last: now, quiet: isQuiet ? now : quiet });
-    return isQuiet && now !== quiet;
+  #hasChanged(watched: WatchedPath): boolean {
+    const current = this.#fingerprint(watched);
+    const { last, quiet: stable } = this.#fingerprints.get(watched) ?? {
+      last: current,
+      quiet: current,
+    };
+    const isStable = watched.event === 'modified' || current === last;
+    this.#fingerprints.set(watched, { last: current, quiet: isStable ? current : stable });
+    return isStable && current !== stable;
   }
 
   /** The fingerprint changes when the file, or a direct child of the directory, is replaced or modified. */
-  #print(watched: WatchedPath): string {
-    if (isState(watched)) return '';
+  #fingerprint(watched: WatchedPath): string {
+    if (isStateEvent(watched)) return '';
     try {
-      const place = placeOf(watched.path, this.#root);
-      return [place, ...namesIn(place).map((name) => join(place, name))].map(printOf).join('\n');
+      const hostPath = placeOf(watched.path, this.#root);
+      return [hostPath, ...listDir(hostPath).map((name) => join(hostPath, name))]
+        .map(fileFingerprint)
+        .join('\n');
     } catch {
       return '';
     }
   }
 }
 
-function isState({ event }: WatchedPath): boolean {
+function isStateEvent({ event }: WatchedPath): boolean {
   return event !== 'changed' && event !== 'modified';
 }
 
-function namesIn(folder: string): readonly string[] {
+function listDir(dir: string): readonly string[] {
   try {
-    return statSync(folder).isDirectory() ? readdirSync(folder) : [];
+    return statSync(dir).isDirectory() ? readdirSync(dir) : [];
   } catch {
     return [];
   }
 }
 
-function printOf(place: string): string {
+function fileFingerprint(hostPath: string): string {
   try {
-    const { ino, size, ctimeNs } = lstatSync(place, { bigint: true });
+    const { ino, size, ctimeNs } = lstatSync(hostPath, { bigint: true });
     return `${ino} ${size} ${ctimeNs}`;
   } catch {
     return '';

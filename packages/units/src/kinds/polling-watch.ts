@@ -23,18 +23,18 @@ export interface PolledEvents {
  * The delay after a slow poll is this multiple of its duration, so that polling takes only a small
  * share of the time.
  */
-const costShare = 20;
+const slowPollDelayFactor = 20;
 
 export class PollingWatch implements Watch {
   readonly #events: PolledEvents;
-  readonly #parts: WatchParts;
+  readonly #context: WatchParts;
   #timer: Timer | undefined;
   #isStarting = false;
-  #stopListening: () => void = () => undefined;
+  #unsubscribe: () => void = () => undefined;
 
-  constructor(events: PolledEvents, parts: WatchParts) {
+  constructor(events: PolledEvents, context: WatchParts) {
     this.#events = events;
-    this.#parts = parts;
+    this.#context = context;
   }
 
   get passed(): readonly PassedSocket[] | undefined {
@@ -43,12 +43,12 @@ export class PollingWatch implements Watch {
 
   async begin(): Promise<void> {
     await this.#events.open();
-    this.#stopListening = this.#parts.triggered.onChange(() => this.#onTriggered());
+    this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
     this.#wait(0);
   }
 
   end(): void {
-    this.#stopListening();
+    this.#unsubscribe();
     this.#timer?.cancel();
     this.#events.close?.();
   }
@@ -58,17 +58,17 @@ export class PollingWatch implements Watch {
   }
 
   goOn(): void {
-    if (this.#parts.state.sub === this.#events.waiting) this.#look();
+    if (this.#context.state.sub === this.#events.waiting) this.#poll();
   }
 
-  #onTriggered(): void {
-    const { state, triggered } = this.#parts;
+  #onTriggeredChange(): void {
+    const { state, triggered } = this.#context;
     if (this.#isStarting || state.active !== 'active') return;
     if (triggered.activity.isUp !== (state.sub === 'running')) this.#wait();
   }
 
   #wait(delayMs = this.#events.lookMs): void {
-    const { clock, state, triggered } = this.#parts;
+    const { clock, state, triggered } = this.#context;
     this.#timer?.cancel();
     if (triggered.activity.isUp) {
       state.set('active', 'running', { reason: undefined });
@@ -76,33 +76,33 @@ export class PollingWatch implements Watch {
     }
     this.#events.reset?.();
     state.set('active', this.#events.waiting, { reason: undefined });
-    this.#timer = clock.setTimer(delayMs, () => this.#look());
+    this.#timer = clock.setTimer(delayMs, () => this.#poll());
   }
 
-  #look(): void {
-    const { clock } = this.#parts;
-    const begun = clock.now();
+  #poll(): void {
+    const { clock } = this.#context;
+    const startedAt = clock.now();
     if (this.#events.happen()) {
-      void this.#start();
+      void this.#startTriggered();
       return;
     }
-    const delayMs = Math.max(this.#events.lookMs, (clock.now() - begun) * costShare);
-    this.#timer = clock.setTimer(delayMs, () => this.#look());
+    const delayMs = Math.max(this.#events.lookMs, (clock.now() - startedAt) * slowPollDelayFactor);
+    this.#timer = clock.setTimer(delayMs, () => this.#poll());
   }
 
-  async #start(): Promise<void> {
-    const { state, triggered } = this.#parts;
+  async #startTriggered(): Promise<void> {
+    const { state, triggered } = this.#context;
     state.set('active', 'running', { reason: undefined });
     this.#isStarting = true;
-    const refusal = await triggered.start();
+    const rejection = await triggered.start();
     this.#isStarting = false;
     if (state.active !== 'active' || triggered.activity.isUp) return;
-    if (refusal === undefined || this.#events.persist?.() === false) {
+    if (rejection === undefined || this.#events.persist?.() === false) {
       this.#wait();
       return;
     }
     // Fail, because the event would otherwise trigger the start over and over.
     this.end();
-    state.set('failed', 'failed', { result: 'resources', reason: refusal });
+    state.set('failed', 'failed', { result: 'resources', reason: rejection });
   }
 }

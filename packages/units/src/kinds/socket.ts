@@ -56,7 +56,8 @@ const socketsMax = 6;
 
 export function readSocket(options: KindOptions): PassiveUnitFile {
   const { unit, values, expand } = options;
-  const read = (one: Assignment): SocketAddress => readAddress(one, expand(one.value));
+  const read = (assignment: Assignment): SocketAddress =>
+    readAddress(assignment, expand(assignment.value));
   const addresses = readList(options, 'Socket', listenOptions, read);
   if (addresses.length === 0) {
     const message = `${unit.name} has nothing to listen on: it needs ListenStream= or ListenDatagram=`;
@@ -71,53 +72,58 @@ export function readSocket(options: KindOptions): PassiveUnitFile {
   }
   if (values.isSet('Accept', false, 'Socket')) {
     const { file, line } = unit.list('Socket', 'Accept').at(-1) ?? { file: unit.name, line: 0 };
-    const why = 'is not supported by the embedded supervisor; use --runtime docker';
-    throw new UnitError('E_UNIT_UNSUPPORTED', `${file}:${line}: Accept=yes ${why}`);
+    const reason = 'is not supported by the embedded supervisor; use --runtime docker';
+    throw new UnitError('E_UNIT_UNSUPPORTED', `${file}:${line}: Accept=yes ${reason}`);
   }
-  const named = (key: string): string | undefined => {
+  const getExpanded = (key: string): string | undefined => {
     const value = unit.get('Socket', key);
     return value === undefined ? undefined : expand(value);
   };
   const socket = {
     addresses,
-    name: named('FileDescriptorName') ?? unit.name,
+    name: getExpanded('FileDescriptorName') ?? unit.name,
     backlog: values.count([['Socket', 'Backlog']], 4096),
     mode: values.mode('SocketMode', 'Socket') ?? 0o666,
     folderMode: values.mode('DirectoryMode', 'Socket') ?? 0o755,
-    user: named('SocketUser'),
-    group: named('SocketGroup'),
+    user: getExpanded('SocketUser'),
+    group: getExpanded('SocketGroup'),
     isRemovedOnStop: values.isSet('RemoveOnStop', false, 'Socket'),
   };
   return {
     triggers: triggeredName(options, 'Socket', 'Service'),
-    watch: (parts) => new PollingWatch(new SocketEvents(socket, parts), parts),
+    watch: (context) => new PollingWatch(new SocketEvents(socket, context), context),
   };
 }
 
 /** Throws UnitError. */
 function readAddress({ key, file, line }: Assignment, value: string): SocketAddress {
-  const where = `${file}:${line}`;
-  const why = listenOptions[key];
-  if (why !== undefined) throw refusal(where, key, value, why);
+  const location = `${file}:${line}`;
+  const reason = listenOptions[key];
+  if (reason !== undefined) throw unsupportedError(location, key, value, reason);
   const text = `${key}=${value}`;
   if (value.startsWith('/')) {
-    if (key === 'ListenStream') return { where, text, kind: 'unix', path: value };
-    throw refusal(where, key, value, 'Corral does not open Unix datagram sockets');
+    if (key === 'ListenStream') return { where: location, text, kind: 'unix', path: value };
+    throw unsupportedError(location, key, value, 'Corral does not open Unix datagram sockets');
   }
   if (value.startsWith('@')) {
-    throw refusal(where, key, value, 'abstract sockets belong to the host, not to a node');
+    throw unsupportedError(
+      location,
+      key,
+      value,
+      'abstract sockets belong to the host, not to a node',
+    );
   }
   const [, host, digits = ''] = /^(?:(\[[0-9a-f:]+\]|[0-9.]+):)?(\d{1,5})$/i.exec(value) ?? [];
   const port = Number(digits);
   if (port < 1 || port > 65_535) {
     const hint = 'use a port, ADDRESS:PORT or a path';
-    throw new UnitError('E_UNIT_FILE', `${where}: ${text} is not a valid address: ${hint}`);
+    throw new UnitError('E_UNIT_FILE', `${location}: ${text} is not a valid address: ${hint}`);
   }
-  return { where, text, kind: key === 'ListenStream' ? 'tcp' : 'udp', host, port };
+  return { where: location, text, kind: key === 'ListenStream' ? 'tcp' : 'udp', host, port };
 }
 
-function refusal(where: string, key: string, value: string, why: string): UnitError {
-  const message = `${where}: ${key}=${value} is not supported on process nodes: ${why}`;
+function unsupportedError(location: string, key: string, value: string, reason: string): UnitError {
+  const message = `${location}: ${key}=${value} is not supported on process nodes: ${reason}`;
   return new UnitError('E_UNIT_UNSUPPORTED', message);
 }
 
@@ -125,12 +131,12 @@ class SocketEvents implements PolledEvents {
   readonly waiting = 'listening';
   readonly lookMs = 50;
   readonly #options: SocketOptions;
-  readonly #parts: WatchParts;
+  readonly #context: WatchParts;
   #sockets: readonly ListeningSocket[] = [];
 
-  constructor(options: SocketOptions, parts: WatchParts) {
+  constructor(options: SocketOptions, context: WatchParts) {
     this.#options = options;
-    this.#parts = parts;
+    this.#context = context;
   }
 
   get passed(): readonly PassedSocket[] {
@@ -138,17 +144,19 @@ class SocketEvents implements PolledEvents {
   }
 
   async open(): Promise<void> {
-    const { triggered } = this.#parts;
+    const { triggered } = this.#context;
     if (triggered.activity.isUp) {
       throw new Error(
         `${triggered.name} is already running and cannot receive the sockets: stop it first`,
       );
     }
-    const opened = await Promise.allSettled(
+    const results = await Promise.allSettled(
       this.#options.addresses.map((address) => this.#open(address)),
     );
-    this.#sockets = opened.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-    const failed = opened.find((one) => one.status === 'rejected');
+    this.#sockets = results.flatMap((result) =>
+      result.status === 'fulfilled' ? [result.value] : [],
+    );
+    const failed = results.find((result) => result.status === 'rejected');
     if (failed === undefined) return;
     this.close();
     throw failed.reason;
@@ -161,7 +169,7 @@ class SocketEvents implements PolledEvents {
     for (const address of this.#options.addresses) {
       if (address.kind !== 'unix') continue;
       try {
-        rmSync(resolveBelow(this.#parts.root, address.path, { followLast: false }));
+        rmSync(resolveBelow(this.#context.root, address.path, { followLast: false }));
       } catch {
         // Another process removed or replaced the socket file.
       }
@@ -174,45 +182,45 @@ class SocketEvents implements PolledEvents {
 
   async #open(address: SocketAddress): Promise<ListeningSocket> {
     const { backlog } = this.#options;
-    const { where, text } = address;
+    const { where: location, text } = address;
     try {
       if (address.kind === 'unix') return await this.#openUnix(address.path);
-      const host = hostOn(this.#parts.address, address);
+      const host = resolveListenHost(this.#context.address, address);
       return await openSocket({ kind: address.kind, host, port: address.port }, backlog);
     } catch (cause) {
       if (cause instanceof UnitError) throw cause;
-      const message = `${where}: ${text} cannot be opened: ${reasonOf(errorMessage(cause))}`;
+      const message = `${location}: ${text} cannot be opened: ${describeErrorCode(errorMessage(cause))}`;
       throw new UnitError('E_UNIT_START', message, { cause });
     }
   }
 
   async #openUnix(path: string): Promise<ListeningSocket> {
-    const { backlog, mode, folderMode, user, group } = this.#options;
-    const { root } = this.#parts;
-    const place = resolveBelow(root, path, { followLast: false });
-    const folder = dirname(place);
-    mkdirSync(folder, { recursive: true, mode: folderMode });
+    const { backlog, mode, folderMode: dirMode, user, group } = this.#options;
+    const { root } = this.#context;
+    const hostPath = resolveBelow(root, path, { followLast: false });
+    const dir = dirname(hostPath);
+    mkdirSync(dir, { recursive: true, mode: dirMode });
     const name = uniqueName();
-    const socket = await openSocket({ kind: 'unix', folder, name }, backlog);
-    const made = join(folder, name);
+    const socket = await openSocket({ kind: 'unix', folder: dir, name }, backlog);
+    const tempPath = join(dir, name);
     try {
-      chmodSync(made, mode);
+      chmodSync(tempPath, mode);
       // Only root can change the owner. Otherwise all users of the node share one ID.
       if ((user ?? group) !== undefined && process.geteuid?.() === 0) {
         const { uid, gid } = findAccount(root, user, group);
-        chownSync(made, uid, gid);
+        chownSync(tempPath, uid, gid);
       }
-      renameSync(made, join(folder, basename(place)));
+      renameSync(tempPath, join(dir, basename(hostPath)));
       return socket;
     } catch (error) {
-      rmSync(made, { force: true });
+      rmSync(tempPath, { force: true });
       socket.close();
       throw error;
     }
   }
 }
 
-function reasonOf(code: string): string {
+function describeErrorCode(code: string): string {
   switch (code) {
     case 'EADDRINUSE':
       return 'the address is already in use';
@@ -227,15 +235,18 @@ function reasonOf(code: string): string {
  * Maps wildcard and loopback addresses to the node's address. Throws UnitError for an address that
  * is not the node's.
  */
-function hostOn(
-  node: string | undefined,
-  { host, text, where }: SocketAddress & { readonly kind: 'tcp' | 'udp' },
+function resolveListenHost(
+  nodeAddress: string | undefined,
+  { host, text, where: location }: SocketAddress & { readonly kind: 'tcp' | 'udp' },
 ): string {
-  if (node === undefined) {
-    throw new UnitError('E_UNIT_START', `${where}: ${text}: this node has no address of its own`);
+  if (nodeAddress === undefined) {
+    throw new UnitError(
+      'E_UNIT_START',
+      `${location}: ${text}: this node has no address of its own`,
+    );
   }
-  const own = [undefined, '0.0.0.0', '127.0.0.1', '[::]', '[::1]', node];
-  if (own.includes(host)) return node;
-  const why = `this node has only the address ${node}`;
-  throw new UnitError('E_UNIT_START', `${where}: ${text} cannot be opened: ${why}`);
+  const localHosts = [undefined, '0.0.0.0', '127.0.0.1', '[::]', '[::1]', nodeAddress];
+  if (localHosts.includes(host)) return nodeAddress;
+  const reason = `this node has only the address ${nodeAddress}`;
+  throw new UnitError('E_UNIT_START', `${location}: ${text} cannot be opened: ${reason}`);
 }

@@ -30,7 +30,7 @@ type Timer = {
   readonly remainsAfterElapse: boolean;
 };
 
-const bases: Readonly<Record<string, Elapse['base']>> = {
+const baseByOption: Readonly<Record<string, Elapse['base']>> = {
   OnCalendar: 'calendar',
   OnActiveSec: 'active',
   OnBootSec: 'boot',
@@ -42,12 +42,12 @@ const bases: Readonly<Record<string, Elapse['base']>> = {
 
 export function readTimer(options: KindOptions): PassiveUnitFile {
   const { unit, values, onIgnored } = options;
-  const elapses = readList(options, 'Timer', bases, (one) => {
-    const elapse = readElapse(one);
-    const wanted = one.key === 'OnCalendar' ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s';
+  const elapses = readList(options, 'Timer', baseByOption, (assignment) => {
+    const elapse = readElapse(assignment);
+    const example = assignment.key === 'OnCalendar' ? 'daily or Mon..Fri 8:00' : '5 or 1min 30s';
     if (elapse === undefined) {
-      const what = `${one.key}=${one.value} is ignored: expected a time such as ${wanted}`;
-      onIgnored(`${one.file}:${one.line}: ${what}`);
+      const message = `${assignment.key}=${assignment.value} is ignored: expected a time such as ${example}`;
+      onIgnored(`${assignment.file}:${assignment.line}: ${message}`);
     }
     return elapse;
   });
@@ -65,12 +65,12 @@ export function readTimer(options: KindOptions): PassiveUnitFile {
   };
   return {
     triggers: triggeredName(options, 'Timer'),
-    watch: (parts) => new TimerWatch(timer, parts),
+    watch: (context) => new TimerWatcher(timer, context),
   };
 }
 
 function readElapse({ key, value }: Assignment): Elapse | undefined {
-  const base = bases[key];
+  const base = baseByOption[key];
   if (base === undefined) return undefined;
   if (base === 'calendar') {
     const calendar = parseCalendar(value);
@@ -81,50 +81,50 @@ function readElapse({ key, value }: Assignment): Elapse | undefined {
 }
 
 /** `now` is on the monotonic clock, and is -Infinity for times before this boot. `wall` is since the Unix epoch. */
-type Moment = { readonly now: number; readonly wall: number };
+type Timestamp = { readonly now: number; readonly wall: number };
 
 /**
  * The wall clock can be set, and it keeps running during a pause, so calendar timers recheck it at
  * this interval.
  */
-const lookMs = 60_000;
+const wallClockCheckMs = 60_000;
 /** Keeps a timer with a zero interval from busy-looping. */
-const pauseMs = 100;
+const intervalMinMs = 100;
 
-class TimerWatch implements Watch {
+class TimerWatcher implements Watch {
   readonly #timer: Timer;
-  readonly #parts: WatchParts;
-  #begun: Moment;
-  #last: Moment | undefined;
+  readonly #context: WatchParts;
+  #startedAt: Timestamp;
+  #lastElapse: Timestamp | undefined;
   /** The one-shot elapses that have already fired. */
-  readonly #over = new Set<Elapse>();
+  readonly #expired = new Set<Elapse>();
   /** The next elapse on each clock. The earlier one fires. */
-  #next: { readonly now: number; readonly wall: number } = { now: Infinity, wall: Infinity };
+  #nextElapse: { readonly now: number; readonly wall: number } = { now: Infinity, wall: Infinity };
   #alarm: ClockTimer | undefined;
-  #stopListening: () => void = () => undefined;
+  #unsubscribe: () => void = () => undefined;
 
-  constructor(timer: Timer, parts: WatchParts) {
+  constructor(timer: Timer, context: WatchParts) {
     this.#timer = timer;
-    this.#parts = parts;
-    this.#begun = this.#moment();
+    this.#context = context;
+    this.#startedAt = this.#timestamp();
   }
 
   get times(): Omit<Trigger, 'unit'> {
-    const { now, wall } = this.#moment();
-    const next = Math.min(this.#next.wall, wall + this.#next.now - now);
-    return { next: Number.isFinite(next) ? next : undefined, last: this.#last?.wall };
+    const { now, wall } = this.#timestamp();
+    const next = Math.min(this.#nextElapse.wall, wall + this.#nextElapse.now - now);
+    return { next: Number.isFinite(next) ? next : undefined, last: this.#lastElapse?.wall };
   }
 
   begin(): Promise<void> {
-    this.#begun = this.#moment();
-    if (this.#timer.isPersistent) this.#last = this.#readStamp();
-    this.#stopListening = this.#parts.triggered.onChange(() => this.#onTriggered());
-    this.#wait();
+    this.#startedAt = this.#timestamp();
+    if (this.#timer.isPersistent) this.#lastElapse = this.#readStamp();
+    this.#unsubscribe = this.#context.triggered.onChange(() => this.#onTriggeredChange());
+    this.#schedule();
     return Promise.resolve();
   }
 
   end(): void {
-    this.#stopListening();
+    this.#unsubscribe();
     this.#alarm?.cancel();
   }
 
@@ -133,74 +133,76 @@ class TimerWatch implements Watch {
   }
 
   goOn(): void {
-    if (this.#parts.state.sub === 'waiting') this.#arm();
+    if (this.#context.state.sub === 'waiting') this.#arm();
   }
 
-  #moment(): Moment {
-    const { clock } = this.#parts;
+  #timestamp(): Timestamp {
+    const { clock } = this.#context;
     return { now: clock.now(), wall: clock.wallTime() };
   }
 
   /** Called when the triggered unit starts or stops, possibly independently of this timer. */
-  #onTriggered(): void {
-    const { state, triggered } = this.#parts;
+  #onTriggeredChange(): void {
+    const { state, triggered } = this.#context;
     if (state.active !== 'active') return;
-    if (state.sub !== 'running' || !triggered.activity.isUp) this.#wait();
+    if (state.sub !== 'running' || !triggered.activity.isUp) this.#schedule();
   }
 
-  #wait(): void {
-    const { state, triggered } = this.#parts;
+  #schedule(): void {
+    const { state, triggered } = this.#context;
     const { elapses, remainsAfterElapse } = this.#timer;
-    const now = this.#moment();
-    const times = elapses.map((elapse) => this.#timeOf(elapse, now));
-    const delay = this.#delay();
-    this.#next = {
+    const now = this.#timestamp();
+    const times = elapses.map((elapse) => this.#nextTime(elapse, now));
+    const delay = this.#randomDelayMs();
+    this.#nextElapse = {
       now: Math.min(...times.map((time) => time.now ?? Infinity)) + delay,
       wall: Math.min(...times.map((time) => time.wall ?? Infinity)) + delay,
     };
     this.#alarm?.cancel();
-    if (this.#next.now !== Infinity || this.#next.wall !== Infinity) {
+    if (this.#nextElapse.now !== Infinity || this.#nextElapse.wall !== Infinity) {
       state.set('active', 'waiting', { reason: undefined });
       this.#arm();
       return;
     }
-    const counted = elapses.some(({ base }) => base.startsWith('unit-'));
-    if (counted || remainsAfterElapse) {
-      const reason = counted ? `relative to the first start of ${triggered.name}` : undefined;
+    const isRelativeToUnit = elapses.some(({ base }) => base.startsWith('unit-'));
+    if (isRelativeToUnit || remainsAfterElapse) {
+      const reason = isRelativeToUnit
+        ? `relative to the first start of ${triggered.name}`
+        : undefined;
       state.set('active', 'elapsed', { reason });
       return;
     }
-    this.#stopListening();
+    this.#unsubscribe();
     state.set('inactive', 'dead', { reason: 'it has elapsed' });
   }
 
   /** Returns when `elapse` is next due, or an empty object if it is not due again. */
-  #timeOf(elapse: Elapse, { now }: Moment): Partial<Moment> {
-    const { triggered, bootedAt, root } = this.#parts;
-    if (this.#over.has(elapse)) return {};
+  #nextTime(elapse: Elapse, { now }: Timestamp): Partial<Timestamp> {
+    const { triggered, bootedAt, root } = this.#context;
+    if (this.#expired.has(elapse)) return {};
     if (elapse.base === 'calendar') {
-      const after = (this.#last ?? this.#begun).wall;
-      const wall = nextElapse(elapse.calendar, after, localZone(root));
+      const afterMs = (this.#lastElapse ?? this.#startedAt).wall;
+      const wall = nextElapse(elapse.calendar, afterMs, localZone(root));
       return wall === undefined ? {} : { wall };
     }
     const { begunAt, endedAt } = triggered.activity;
     const { base, ms } = elapse;
     if (base === 'active' || base === 'boot') {
-      const at = (base === 'boot' ? bootedAt : this.#begun.now) + ms;
-      if ((this.#last?.now ?? -Infinity) === -Infinity || at > now) return { now: at };
-      this.#over.add(elapse);
+      const dueAt = (base === 'boot' ? bootedAt : this.#startedAt.now) + ms;
+      if ((this.#lastElapse?.now ?? -Infinity) === -Infinity || dueAt > now) return { now: dueAt };
+      this.#expired.add(elapse);
       return {};
     }
     const from = Math.max(
       (base === 'unit-active' ? begunAt : endedAt) ?? -Infinity,
-      this.#last?.now ?? -Infinity,
+      this.#lastElapse?.now ?? -Infinity,
     );
-    return from === -Infinity ? {} : { now: from + Math.max(ms, pauseMs) };
+    return from === -Infinity ? {} : { now: from + Math.max(ms, intervalMinMs) };
   }
 
-  #delay(): number {
+  #randomDelayMs(): number {
     const { isDelayFixed, randomMs } = this.#timer;
-    const { name, machineId } = this.#parts;
+    const { name, machineId } = this.#context;
     if (randomMs === 0) return 0;
     if (!isDelayFixed) return randomPrng().next() * randomMs;
     const hash = createHash('sha256').update(`${machineId} ${name}`).digest();
@@ -208,52 +210,52 @@ class TimerWatch implements Watch {
   }
 
   #arm(): void {
-    const { clock } = this.#parts;
-    const { now, wall } = this.#moment();
-    const left = Math.min(this.#next.now - now, this.#next.wall - wall);
-    const isCalendar = this.#next.wall !== Infinity;
-    const delayMs = Math.max(0, isCalendar ? Math.min(left, lookMs) : left);
-    this.#alarm = clock.setTimer(delayMs, () => this.#look());
+    const { clock } = this.#context;
+    const { now, wall } = this.#timestamp();
+    const remainingMs = Math.min(this.#nextElapse.now - now, this.#nextElapse.wall - wall);
+    const isCalendar = this.#nextElapse.wall !== Infinity;
+    const delayMs = Math.max(0, isCalendar ? Math.min(remainingMs, wallClockCheckMs) : remainingMs);
+    this.#alarm = clock.setTimer(delayMs, () => this.#checkDue());
   }
 
-  #look(): void {
-    const { now, wall } = this.#moment();
-    if (now >= this.#next.now || wall >= this.#next.wall) this.#elapse();
+  #checkDue(): void {
+    const { now, wall } = this.#timestamp();
+    if (now >= this.#nextElapse.now || wall >= this.#nextElapse.wall) this.#elapse();
     else this.#arm();
   }
 
   #elapse(): void {
-    const { state, triggered } = this.#parts;
-    this.#last = this.#moment();
-    this.#next = { now: Infinity, wall: Infinity };
+    const { state, triggered } = this.#context;
+    this.#lastElapse = this.#timestamp();
+    this.#nextElapse = { now: Infinity, wall: Infinity };
     try {
-      if (this.#timer.isPersistent) this.#writeStamp(this.#last.wall);
+      if (this.#timer.isPersistent) this.#writeStamp(this.#lastElapse.wall);
     } catch {
       // The disk may be full. The only effect is that this elapse repeats after the next boot.
     }
     state.set('active', 'running', { reason: undefined });
     const onEnd = (): void => {
-      if (state.sub === 'running') this.#onTriggered();
+      if (state.sub === 'running') this.#onTriggeredChange();
     };
     triggered.start().then(onEnd, onEnd);
   }
 
-  get #stamp(): string {
-    const path = `/var/lib/systemd/timers/stamp-${this.#parts.name}`;
-    return resolveBelow(this.#parts.root, path);
+  get #stampPath(): string {
+    const path = `/var/lib/systemd/timers/stamp-${this.#context.name}`;
+    return resolveBelow(this.#context.root, path);
   }
 
   /** Returns the last elapse before this boot, or else the time of the timer's first activation. */
-  #readStamp(): Moment {
-    const { wall } = this.#begun;
-    if (!isThere(this.#stamp)) this.#writeStamp(wall);
-    const last = Math.min(statSync(this.#stamp).mtimeMs, wall);
+  #readStamp(): Timestamp {
+    const { wall } = this.#startedAt;
+    if (!isThere(this.#stampPath)) this.#writeStamp(wall);
+    const last = Math.min(statSync(this.#stampPath).mtimeMs, wall);
     return { now: -Infinity, wall: last };
   }
 
   #writeStamp(wall: number): void {
-    mkdirSync(dirname(this.#stamp), { recursive: true });
-    writeFileSync(this.#stamp, '');
-    utimesSync(this.#stamp, wall / 1000, wall / 1000);
+    mkdirSync(dirname(this.#stampPath), { recursive: true });
+    writeFileSync(this.#stampPath, '');
+    utimesSync(this.#stampPath, wall / 1000, wall / 1000);
   }
 }

@@ -38,20 +38,20 @@ export function readStatuses(output: string): readonly UnitStatus[] {
           return [line.slice(0, equals), line.slice(equals + 1)];
         }),
       );
-      const valueOf = (key: string): string => values.get(key) ?? '';
-      const activeState = valueOf('ActiveState') as ActiveState;
-      const mainPid = Number(valueOf('MainPID'));
-      const since = Number(valueOf(beginnings[activeState]).replace('@', ''));
+      const property = (key: string): string => values.get(key) ?? '';
+      const activeState = property('ActiveState') as ActiveState;
+      const mainPid = Number(property('MainPID'));
+      const since = Number(property(beginnings[activeState]).replace('@', ''));
       return {
-        name: valueOf('Id'),
-        loadState: valueOf('LoadState') as LoadState,
+        name: property('Id'),
+        loadState: property('LoadState') as LoadState,
         activeState,
-        subState: valueOf('SubState'),
-        result: valueOf('Result') || 'success',
+        subState: property('SubState'),
+        result: property('Result') || 'success',
         reason: undefined,
-        description: valueOf('Description'),
+        description: property('Description'),
         mainPid: mainPid > 0 ? mainPid : undefined,
-        fragmentPath: valueOf('FragmentPath') || undefined,
+        fragmentPath: property('FragmentPath') || undefined,
         since: since > 0 ? since * 1000 : undefined,
       };
     });
@@ -64,8 +64,8 @@ export function readStatuses(output: string): readonly UnitStatus[] {
 export function readList(output: string): ReadonlyMap<string, string> {
   const rows = output.split('\n').map((line) => line.trim().split(/ +/));
   return new Map(
-    rows.flatMap(([name = '', ...words]) =>
-      name === '' ? [] : [[name, words.slice(0, 3).join(' ')] as const],
+    rows.flatMap(([name = '', ...columns]) =>
+      name === '' ? [] : [[name, columns.slice(0, 3).join(' ')] as const],
     ),
   );
 }

@@ -20,13 +20,13 @@ type Word = { readonly text: string; readonly isQuoted: boolean };
  * on an unclosed quote.
  */
 export function splitWords(text: string): string[] {
-  return split(text).map((word) => word.text);
+  return tokenize(text).map((word) => word.text);
 }
 
-function split(text: string): Word[] {
+function tokenize(text: string): Word[] {
   if (!/["'\\]/.test(text)) {
-    const plain = text.split(/\s+/).filter((word) => word !== '');
-    return plain.map((word) => ({ text: word, isQuoted: false }));
+    const tokens = text.split(/\s+/).filter((word) => word !== '');
+    return tokens.map((word) => ({ text: word, isQuoted: false }));
   }
   const words: Word[] = [];
   let word: string | undefined;
@@ -35,10 +35,10 @@ function split(text: string): Word[] {
   for (let i = 0; i < text.length; i += 1) {
     const char = text[i] ?? '';
     if (char === '\\') {
-      const [value, used] = readEscape(text, i + 1);
+      const [value, length] = readEscape(text, i + 1);
       word = (word ?? '') + value;
       isQuoted = true;
-      i += used;
+      i += length;
     } else if (quote !== '') {
       if (char === quote) quote = '';
       else word = (word ?? '') + char;
@@ -63,36 +63,44 @@ function split(text: string): Word[] {
  * Parses an Exec line into commands, which are separated by a standalone `;`. Throws UnitError if a
  * command has no absolute path or requests different privileges.
  */
-export function parseExecLine(text: string, where: string): ExecLine[] {
+export function parseExecLine(text: string, location: string): ExecLine[] {
   const commands: Word[][] = [[]];
   let words: Word[];
   try {
-    words = split(text);
+    words = tokenize(text);
   } catch (cause) {
-    throw new UnitError('E_UNIT_FILE', `${where}: ${(cause as Error).message}`, { cause });
+    throw new UnitError('E_UNIT_FILE', `${location}: ${(cause as Error).message}`, { cause });
   }
   for (const word of words) {
     if (word.text === ';' && !word.isQuoted) commands.push([]);
     // `\;` stands for a literal semicolon. The tokenizer kept the backslash, as for any unknown escape.
     else commands.at(-1)?.push(word.text === '\\;' ? { ...word, text: ';' } : word);
   }
-  return commands.filter((one) => one.length > 0).map((one) => readCommand(one, text, where));
+  return commands
+    .filter((command) => command.length > 0)
+    .map((command) => readCommand(command, text, location));
 }
 
-function readCommand(words: readonly Word[], text: string, where: string): ExecLine {
+function readCommand(words: readonly Word[], text: string, location: string): ExecLine {
   const [first = '', ...rest] = words.map((word) => word.text);
   const prefix = /^[-@:+!]*/.exec(first)?.[0] ?? '';
   if (prefix.includes('!')) {
-    const message = `${where}: the prefix "${prefix}" is not supported by the embedded supervisor`;
+    const message = `${location}: the prefix "${prefix}" is not supported by the embedded supervisor`;
     throw new UnitError('E_UNIT_UNSUPPORTED', message);
   }
   const path = first.slice(prefix.length);
   if (!path.startsWith('/')) {
-    throw new UnitError('E_UNIT_FILE', `${where}: "${text}" does not begin with an absolute path`);
+    throw new UnitError(
+      'E_UNIT_FILE',
+      `${location}: "${text}" does not begin with an absolute path`,
+    );
   }
   const argv0 = prefix.includes('@') ? rest.shift() : undefined;
   if (prefix.includes('@') && argv0 === undefined) {
-    throw new UnitError('E_UNIT_FILE', `${where}: "@" needs a second argument, the process name`);
+    throw new UnitError(
+      'E_UNIT_FILE',
+      `${location}: "@" needs a second argument, the process name`,
+    );
   }
   const flags = { ignoreFailure: prefix.includes('-'), expands: !prefix.includes(':') };
   return { ...flags, path, argv0, words: rest };
@@ -108,8 +116,8 @@ export function expandWords(
   environment: Readonly<Record<string, string | undefined>>,
 ): string[] {
   return words.flatMap((word) => {
-    const whole = /^\$([A-Za-z_]\w*)$/.exec(word);
-    if (whole !== null) return splitLoosely(environment[whole[1] ?? ''] ?? '');
+    const variableMatch = /^\$([A-Za-z_]\w*)$/.exec(word);
+    if (variableMatch !== null) return splitLeniently(environment[variableMatch[1] ?? ''] ?? '');
     const expanded = word.replace(/\$\$|\$\{([A-Za-z_]\w*)\}/g, (match, name: string | undefined) =>
       match === '$$' ? '$' : (environment[name ?? ''] ?? ''),
     );
@@ -118,7 +126,7 @@ export function expandWords(
 }
 
 /** A run-time value may contain an unclosed quote. In that case, split at whitespace only. */
-function splitLoosely(text: string): string[] {
+function splitLeniently(text: string): string[] {
   try {
     return splitWords(text);
   } catch {
@@ -134,8 +142,8 @@ export function parseEnvironment(
   return splitWords(text).flatMap((raw) => {
     const word = expand(raw);
     const equals = word.indexOf('=');
-    const isName = /^[A-Za-z_]\w*$/.test(word.slice(0, Math.max(0, equals)));
-    return isName ? [[word.slice(0, equals), word.slice(equals + 1)] as const] : [];
+    const isValidName = /^[A-Za-z_]\w*$/.test(word.slice(0, Math.max(0, equals)));
+    return isValidName ? [[word.slice(0, equals), word.slice(equals + 1)] as const] : [];
   });
 }
 
@@ -145,32 +153,32 @@ export function parseEnvironment(
  */
 export function parseEnvironmentFile(text: string): readonly (readonly [string, string])[] {
   const pairs: (readonly [string, string])[] = [];
-  let at = 0;
-  while (at < text.length) {
-    const end = text.indexOf('\n', at);
-    const line = text.slice(at, end < 0 ? text.length : end);
-    const [head, written = ''] = /^([^=]*)=[ \t]*/.exec(line) ?? [];
-    const name = written.trim();
+  let offset = 0;
+  while (offset < text.length) {
+    const end = text.indexOf('\n', offset);
+    const line = text.slice(offset, end < 0 ? text.length : end);
+    const [head, rawName = ''] = /^([^=]*)=[ \t]*/.exec(line) ?? [];
+    const name = rawName.trim();
     if (head === undefined || /^([#;]|$)/.test(name)) {
-      at = end < 0 ? text.length : end + 1;
+      offset = end < 0 ? text.length : end + 1;
       continue;
     }
-    const [value, next] = readValue(text, at + head.length);
+    const [value, next] = readValue(text, offset + head.length);
     if (/^[A-Za-z_]\w*$/.test(name)) pairs.push([name, value]);
-    at = next;
+    offset = next;
   }
   return pairs;
 }
 
 /** Returns the value that starts at `offset`, and the offset of the next line. */
-function readValue(text: string, at: number): readonly [string, number] {
+function readValue(text: string, offset: number): readonly [string, number] {
   let value = '';
   let quote = '';
   /** The length of the value up to its last quoted or escaped character. Only whitespace after that is trimmed. */
-  let kept = 0;
+  let protectedLength = 0;
   /** The length of the value up to its last character that is not a space. */
-  let filled = 0;
-  let i = at;
+  let nonBlankLength = 0;
+  let i = offset;
   for (; i < text.length; i += 1) {
     const char = text[i] ?? '';
     if (char === '\\' && quote !== "'") {
@@ -179,29 +187,33 @@ function readValue(text: string, at: number): readonly [string, number] {
       if (next === '\r' && text[i + 1] === '\n') i += 1;
       else if (next !== '\n') {
         value += quote === '"' && !'"\\`$'.includes(next) ? `\\${next}` : next;
-        kept = value.length;
+        protectedLength = value.length;
       }
     } else if (quote !== '') {
       if (char === quote) quote = '';
       else value += char;
-      kept = value.length;
+      protectedLength = value.length;
     } else if (char === '\n') {
       break;
-    } else if ((char === '"' || char === "'") && filled <= kept && isStart(text, at, i)) {
+    } else if (
+      (char === '"' || char === "'") &&
+      nonBlankLength <= protectedLength &&
+      canOpenQuote(text, offset, i)
+    ) {
       quote = char;
     } else {
       value += char;
-      if (char.trim() !== '') filled = value.length;
+      if (char.trim() !== '') nonBlankLength = value.length;
     }
   }
-  const tail = value.slice(kept).trimEnd();
-  return [value.slice(0, kept) + tail, i + 1];
+  const tail = value.slice(protectedLength).trimEnd();
+  return [value.slice(0, protectedLength) + tail, i + 1];
 }
 
 /** A quote opens only at the start of a value, or directly after another quoted part. */
-function isStart(text: string, from: number, at: number): boolean {
-  const before = text.slice(from, at).trimEnd();
-  return before === '' || /["']$/.test(before);
+function canOpenQuote(text: string, from: number, offset: number): boolean {
+  const precedingText = text.slice(from, offset).trimEnd();
+  return precedingText === '' || /["']$/.test(precedingText);
 }
 
 const escapes: Readonly<Record<string, string>> = {
@@ -219,17 +231,17 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /** Decodes the escape after a backslash. Returns its text and the number of characters consumed. */
-function readEscape(text: string, at: number): readonly [string, number] {
-  const coded =
-    /^x([0-9a-fA-F]{2})/.exec(text.slice(at, at + 3)) ??
-    /^u([0-9a-fA-F]{4})/.exec(text.slice(at, at + 5)) ??
-    /^U([0-9a-fA-F]{8})/.exec(text.slice(at, at + 9));
-  const octal = /^[0-7]{3}/.exec(text.slice(at, at + 3))?.[0];
-  const code = octal === undefined ? parseInt(coded?.[1] ?? '', 16) : parseInt(octal, 8);
+function readEscape(text: string, offset: number): readonly [string, number] {
+  const hexMatch =
+    /^x([0-9a-fA-F]{2})/.exec(text.slice(offset, offset + 3)) ??
+    /^u([0-9a-fA-F]{4})/.exec(text.slice(offset, offset + 5)) ??
+    /^U([0-9a-fA-F]{8})/.exec(text.slice(offset, offset + 9));
+  const octal = /^[0-7]{3}/.exec(text.slice(offset, offset + 3))?.[0];
+  const code = octal === undefined ? parseInt(hexMatch?.[1] ?? '', 16) : parseInt(octal, 8);
   if (code > 0 && code <= 0x10ffff) {
-    return [String.fromCodePoint(code), octal === undefined ? (coded?.[0].length ?? 0) : 3];
+    return [String.fromCodePoint(code), octal === undefined ? (hexMatch?.[0].length ?? 0) : 3];
   }
-  const char = text[at] ?? '';
+  const char = text[offset] ?? '';
   const simple = escapes[char];
   // An unknown escape is kept verbatim, including the backslash.
   return simple === undefined ? [`\\${char}`, 1] : [simple, 1];

@@ -11,9 +11,15 @@ export type Sections = Readonly<Record<string, ReadonlySet<string>>>;
 
 /** Returns the sections that a unit of this type may have. */
 export function sectionsOf(type: string): Sections {
-  const { Unit, Install, ...own } = heeded;
-  const found = Object.entries(own).find(([section]) => section.toLowerCase() === type);
-  return { Unit, ...(found === undefined ? {} : { [found[0]]: found[1] }), Install };
+  const { Unit, Install, ...typeSections } = heeded;
+  const typeSection = Object.entries(typeSections).find(
+    ([section]) => section.toLowerCase() === type,
+  );
+  return {
+    Unit,
+    ...(typeSection === undefined ? {} : { [typeSection[0]]: typeSection[1] }),
+    Install,
+  };
 }
 
 /**
@@ -24,39 +30,44 @@ export function ignoredOptions(unit: Unit): readonly string[] {
   const warnings = [...unit.ignored];
   const type = typeOf(unit.name);
   const sections = sectionsOf(type);
-  const told = new Set<string>();
-  unit.assignments.forEach((one, index) => {
-    const { section, key, file, line } = one;
+  const reportedSections = new Set<string>();
+  unit.assignments.forEach((assignment, index) => {
+    const { section, key, file, line } = assignment;
     if (section.startsWith('X-') || key.startsWith('X-')) return;
-    const where = `${file}:${line}`;
+    const location = `${file}:${line}`;
     const options = sections[section];
     if (options === undefined) {
-      if (!told.has(`${file} ${section}`))
-        warnings.push(`${where}: ${unknownSection(section, type, sections)}`);
-      told.add(`${file} ${section}`);
-    } else if (isRefused(one) && asksFor(unit, one)) {
-      const why = 'is not supported by the embedded supervisor';
-      throw new UnitError('E_UNIT_UNSUPPORTED', `${where}: [${section}] ${key}= ${why}`);
-    } else if (isRefused(one) || (actions.has(key) && ['', 'none'].includes(one.value))) {
+      if (!reportedSections.has(`${file} ${section}`))
+        warnings.push(`${location}: ${unknownSection(section, type, sections)}`);
+      reportedSections.add(`${file} ${section}`);
+    } else if (isUnsupported(assignment) && isInEffect(unit, assignment)) {
+      const reason = 'is not supported by the embedded supervisor';
+      throw new UnitError('E_UNIT_UNSUPPORTED', `${location}: [${section}] ${key}= ${reason}`);
+    } else if (
+      isUnsupported(assignment) ||
+      (actions.has(key) && ['', 'none'].includes(assignment.value))
+    ) {
       // The option was reset later, or its value has no effect.
     } else if (options.has(key)) {
-      for (const { message } of ignoredNames(one)) warnings.push(`${where}: ${message}`);
+      for (const { message } of ignoredNames(assignment)) warnings.push(`${location}: ${message}`);
     } else if (!isCheck(section, key)) {
-      warnings.push(`${where}: ${unknownOption(one, unit.assignments[index - 1], sections)}`);
+      warnings.push(
+        `${location}: ${describeUnknownOption(assignment, unit.assignments[index - 1], sections)}`,
+      );
     } else if (!isKnownCheck(key.replace(/^(Condition|Assert)/, ''))) {
-      warnings.push(`${where}: ${key}= is ignored: systemd has no such condition`);
+      warnings.push(`${location}: ${key}= is ignored: systemd has no such condition`);
     }
   });
   return warnings;
 }
 
 /** A socket unit's Exec… commands are unsupported, because they would run alongside its service. */
-function isRefused({ section, key }: Assignment): boolean {
+function isUnsupported({ section, key }: Assignment): boolean {
   return refused.has(key) || (section === 'Socket' && key.startsWith('Exec'));
 }
 
 /** False if the option was reset later, or only requests the default behavior. */
-function asksFor(unit: Unit, { section, key }: Assignment): boolean {
+function isInEffect(unit: Unit, { section, key }: Assignment): boolean {
   const value = unit.get(section, key);
   return value !== undefined && harmless.get(key)?.test(value) !== true;
 }
@@ -70,14 +81,17 @@ export function isCheck(section: string, key: string): boolean {
 }
 
 export function unknownSection(section: string, type: string, sections: Sections): string {
-  const meant = Object.keys(sections).find((one) => bare(one) === bare(section));
-  const hint = meant === undefined ? `a ${type} has no such section` : `it should be [${meant}]`;
+  const intended = Object.keys(sections).find(
+    (name) => normalizeName(name) === normalizeName(section),
+  );
+  const hint =
+    intended === undefined ? `a ${type} has no such section` : `it should be [${intended}]`;
   return `[${section}] and all its options are ignored: ${hint}`;
 }
 
-function unknownOption(
+function describeUnknownOption(
   { section, key, value }: Assignment,
-  before: Assignment | undefined,
+  previous: Assignment | undefined,
   sections: Sections,
 ): string {
   const option = `${key}= in [${section}] is ignored`;
@@ -85,27 +99,29 @@ function unknownOption(
   if (actions.has(key))
     return `${option}: a unit cannot shut down or reboot a process node this way`;
   if (!/^[A-Za-z]+$/.test(key))
-    return `"${key}=${value}" is ignored: it is not an option${perhapsContinued(before)}`;
+    return `"${key}=${value}" is ignored: it is not an option${perhapsContinued(previous)}`;
   return `${option}: ${placeOfOption(key, sections) ?? 'there is no such option here'}`;
 }
 
 /** Says which section an option belongs in, or how it is spelled. Returns undefined if no option is similar. */
 export function placeOfOption(key: string, sections: Sections): string | undefined {
-  const all = Object.entries(sections);
-  const other = all.find(([, options]) => options.has(key))?.[0];
-  if (other !== undefined) return `it belongs in [${other}]`;
-  const meant = byBareName.get(bare(key));
-  const isThere = meant !== undefined && all.some(([, options]) => options.has(meant));
-  return isThere ? `it should be ${meant}=` : undefined;
+  const entries = Object.entries(sections);
+  const otherSection = entries.find(([, options]) => options.has(key))?.[0];
+  if (otherSection !== undefined) return `it belongs in [${otherSection}]`;
+  const intended = optionsByNormalizedName.get(normalizeName(key));
+  const isAllowed = intended !== undefined && entries.some(([, options]) => options.has(intended));
+  return isAllowed ? `it should be ${intended}=` : undefined;
 }
 
 /** Lowercases the name and removes a plural "s". */
-function bare(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replace(/s$/, '');
 }
 
-const byBareName: ReadonlyMap<string, string> = new Map(
-  Object.values(heeded).flatMap((options) => [...options].map((one) => [bare(one), one])),
+const optionsByNormalizedName: ReadonlyMap<string, string> = new Map(
+  Object.values(heeded).flatMap((options) =>
+    [...options].map((option) => [normalizeName(option), option]),
+  ),
 );
 
 /** Finds the entries of a dependency option that are not valid unit names. */

@@ -3,12 +3,12 @@
 import { folderOptions } from './service-folders.js';
 import { limitOptions } from './service-limits.js';
 
-const words = (text: string): readonly string[] => text.trim().split(/\s+/);
+const splitNames = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** Options that are implemented, or that make no difference on a node that is only a directory. */
 export const heeded = {
   Unit: new Set(
-    words(`
+    splitNames(`
       Description Documentation SourcePath
       After Before Requires Requisite Wants BindsTo PartOf Conflicts OnFailure OnSuccess
       PropagatesReloadTo ReloadPropagatedFrom PropagatesStopTo StopPropagatedFrom
@@ -19,7 +19,7 @@ export const heeded = {
       OnSuccessJobMode OnFailureIsolate`),
   ),
   Service: new Set([
-    ...words(`
+    ...splitNames(`
       Type ExecCondition ExecStartPre ExecStart ExecStartPost ExecReload ExecStop ExecStopPost
       Restart RestartSec SuccessExitStatus RestartPreventExitStatus RestartForceExitStatus
       RemainAfterExit TimeoutStartSec TimeoutStopSec TimeoutSec RuntimeMaxSec
@@ -38,28 +38,28 @@ export const heeded = {
     ...folderOptions,
   ]),
   Socket: new Set(
-    words(
+    splitNames(
       `ListenStream ListenDatagram ListenSequentialPacket ListenFIFO ListenSpecial ListenNetlink
       ListenMessageQueue ListenUSBFunction Accept Service SocketMode SocketUser SocketGroup DirectoryMode
       Backlog FileDescriptorName RemoveOnStop BindIPv6Only FreeBind ReusePort MaxConnections TimeoutSec`,
     ),
   ),
   Timer: new Set(
-    words(`
+    splitNames(`
       OnActiveSec OnBootSec OnStartupSec OnUnitActiveSec OnUnitInactiveSec OnCalendar AccuracySec
       RandomizedDelaySec FixedRandomDelay Persistent RemainAfterElapse WakeSystem Unit`),
   ),
   Path: new Set(
-    words(`
+    splitNames(`
       PathExists PathExistsGlob PathChanged PathModified DirectoryNotEmpty Unit MakeDirectory
       DirectoryMode TriggerLimitIntervalSec TriggerLimitBurst`),
   ),
-  Install: new Set(words('WantedBy RequiredBy Alias Also DefaultInstance')),
+  Install: new Set(splitNames('WantedBy RequiredBy Alias Also DefaultInstance')),
 } satisfies Readonly<Record<string, ReadonlySet<string>>>;
 
 /** Valid systemd options that are ignored, because the service behaves the same without them. */
 export const ignored: ReadonlySet<string> = new Set(
-  words(`
+  splitNames(`
     JoinsNamespaceOf JobTimeoutSec JobRunningTimeoutSec
     JobTimeoutRebootArgument FailureActionExitStatus SuccessActionExitStatus RebootArgument
     TimeoutAbortSec TimeoutStartFailureMode TimeoutStopFailureMode RuntimeRandomizedExtraSec
@@ -94,7 +94,7 @@ export const ignored: ReadonlySet<string> = new Set(
 
 /** Options for which only the value `none` matches the behavior of a process node. */
 export const actions: ReadonlySet<string> = new Set(
-  words('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
+  splitNames('StartLimitAction FailureAction SuccessAction JobTimeoutAction'),
 );
 
 /**
@@ -102,7 +102,7 @@ export const actions: ReadonlySet<string> = new Set(
  * different times.
  */
 export const refused: ReadonlySet<string> = new Set(
-  words(`
+  splitNames(`
     RootDirectory RootImage RootImageOptions RootHash RootHashSignature RootVerity
     ExtensionDirectories ExtensionImages MountImages BindPaths BindReadOnlyPaths TemporaryFileSystem
     NetworkNamespacePath IPCNamespacePath StandardInputText StandardInputData SetCredential
@@ -114,18 +114,18 @@ export const refused: ReadonlySet<string> = new Set(
 /** The sections of the unit types that process nodes do not support. */
 export const foreignSections: Readonly<Record<string, ReadonlySet<string>>> = {
   Mount: new Set(
-    words(`What Where Type Options SloppyOptions LazyUnmount ReadWriteOnly ForceUnmount DirectoryMode
+    splitNames(`What Where Type Options SloppyOptions LazyUnmount ReadWriteOnly ForceUnmount DirectoryMode
       TimeoutSec`),
   ),
-  Automount: new Set(words('Where ExtraOptions DirectoryMode TimeoutIdleSec')),
-  Swap: new Set(words('What Priority Options TimeoutSec')),
+  Automount: new Set(splitNames('Where ExtraOptions DirectoryMode TimeoutIdleSec')),
+  Swap: new Set(splitNames('What Priority Options TimeoutSec')),
   Slice: new Set(),
-  Scope: new Set(words('RuntimeMaxSec TimeoutStopSec')),
+  Scope: new Set(splitNames('RuntimeMaxSec TimeoutStopSec')),
 };
 
 /** Options that CoreOS's systemd had, but later versions removed. */
 export const former: ReadonlySet<string> = new Set(
-  words('Capabilities NetClass TCPWrapName BusPolicy SysVStartPriority FsckPassNo'),
+  splitNames('Capabilities NetClass TCPWrapName BusPolicy SysVStartPriority FsckPassNo'),
 );
 
 /**
@@ -133,7 +133,7 @@ export const former: ReadonlySet<string> = new Set(
  * service options too.
  */
 export const ofServicesAlone: ReadonlySet<string> = new Set(
-  words(`
+  splitNames(`
     Type ExecCondition ExecStart ExecReload Restart RestartSec SuccessExitStatus
     RestartPreventExitStatus RestartForceExitStatus RemainAfterExit TimeoutStartSec PIDFile GuessMainPID
     NotifyAccess WatchdogSec WatchdogSignal PermissionsStartOnly`),

@@ -17,12 +17,12 @@ export class OptionValues {
 
   /** Returns a time span in milliseconds. */
   span(keys: readonly Key[], fallback: number): number {
-    return this.#last(keys, parseTimeSpan, 'a time such as 5 or 1min 30s') ?? fallback;
+    return this.#lastValid(keys, parseTimeSpan, 'a time such as 5 or 1min 30s') ?? fallback;
   }
 
   /** A timeout of 0 means no timeout. */
   timeout(key: string, fallback: number): number {
-    const keys = [key, 'TimeoutSec'].map((one): Key => ['Service', one]);
+    const keys = [key, 'TimeoutSec'].map((name): Key => ['Service', name]);
     const value = this.span(keys, fallback);
     return value === 0 ? Infinity : value;
   }
@@ -30,85 +30,91 @@ export class OptionValues {
   count(keys: readonly Key[], fallback: number): number {
     const parse = (text: string): number | undefined =>
       /^\d+$/.test(text) ? Number(text) : undefined;
-    return this.#last(keys, parse, 'a number') ?? fallback;
+    return this.#lastValid(keys, parse, 'a number') ?? fallback;
   }
 
   isSet(key: string, fallback: boolean, section = 'Service'): boolean {
-    return this.#last([[section, key]], parseBoolean, 'yes or no') ?? fallback;
+    return this.#lastValid([[section, key]], parseBoolean, 'yes or no') ?? fallback;
   }
 
-  oneOf<T extends string>(key: string, all: readonly T[], fallback: T): T {
-    const parse = (text: string): T | undefined => all.find((one) => one === text);
-    return this.#last([['Service', key]], parse, all.join(', ')) ?? fallback;
+  oneOf<T extends string>(key: string, choices: readonly T[], fallback: T): T {
+    const parse = (text: string): T | undefined => choices.find((choice) => choice === text);
+    return this.#lastValid([['Service', key]], parse, choices.join(', ')) ?? fallback;
   }
 
   signal(key: string, fallback: NodeJS.Signals): NodeJS.Signals {
-    return this.#last([['Service', key]], parseSignal, 'a signal such as SIGTERM') ?? fallback;
+    return this.#lastValid([['Service', key]], parseSignal, 'a signal such as SIGTERM') ?? fallback;
   }
 
   /** Returns an integer between `min` and `max`, inclusive. */
-  whole(key: string, least: number, most: number): number | undefined {
+  whole(key: string, min: number, max: number): number | undefined {
     const parse = (text: string): number | undefined => {
       const number = /^[+-]?\d+$/.test(text) ? Number(text) : NaN;
-      return number >= least && number <= most ? number : undefined;
+      return number >= min && number <= max ? number : undefined;
     };
-    return this.parsed(key, parse, `a number from ${least} to ${most}`);
+    return this.parsed(key, parse, `a number from ${min} to ${max}`);
   }
 
-  parsed<T>(key: string, parse: (text: string) => T | undefined, wanted: string): T | undefined {
-    return this.#last([['Service', key]], parse, wanted);
+  parsed<T>(key: string, parse: (text: string) => T | undefined, expected: string): T | undefined {
+    return this.#lastValid([['Service', key]], parse, expected);
   }
 
   /** Reports a warning about the option's last assignment, if it is set. */
-  warn(key: string, what: string): void {
-    const one = this.#unit.list('Service', key).at(-1);
-    if (one !== undefined) this.#onIgnored(`${one.file}:${one.line}: ${key}=${one.value} ${what}`);
+  warn(key: string, message: string): void {
+    const assignment = this.#unit.list('Service', key).at(-1);
+    if (assignment !== undefined)
+      this.#onIgnored(
+        `${assignment.file}:${assignment.line}: ${key}=${assignment.value} ${message}`,
+      );
   }
 
   mode(key: string, section = 'Service'): number | undefined {
     const parse = (text: string): number | undefined =>
       /^[0-7]{1,4}$/.test(text) ? parseInt(text, 8) : undefined;
-    return this.#last([[section, key]], parse, 'an octal number such as 0022');
+    return this.#lastValid([[section, key]], parse, 'an octal number such as 0022');
   }
 
   /** Returns all values for which `check` does not throw, and reports the others as ignored. */
   list(key: string, check: (text: string) => unknown): readonly string[] {
-    return this.#unit.list('Service', key).flatMap((one) => {
+    return this.#unit.list('Service', key).flatMap((assignment) => {
       try {
-        check(one.value);
-        return [one.value];
+        check(assignment.value);
+        return [assignment.value];
       } catch (error) {
-        this.#tell(one, `${key}= is ignored: ${(error as Error).message}`);
+        this.#reportIgnored(assignment, `${key}= is ignored: ${(error as Error).message}`);
         return [];
       }
     });
   }
 
   /** Returns the last valid value of the first key that has one. */
-  #last<T>(
+  #lastValid<T>(
     keys: readonly Key[],
     parse: (text: string) => T | undefined,
-    wanted: string,
+    expected: string,
   ): T | undefined {
     for (const [section, key] of keys) {
-      for (const one of [...this.#unit.list(section, key)].reverse()) {
-        const parsed = parse(one.value);
+      for (const assignment of [...this.#unit.list(section, key)].reverse()) {
+        const parsed = parse(assignment.value);
         if (parsed !== undefined) return parsed;
-        this.#tell(one, `${key}=${one.value} is ignored: expected ${wanted}`);
+        this.#reportIgnored(
+          assignment,
+          `${key}=${assignment.value} is ignored: expected ${expected}`,
+        );
       }
     }
     return undefined;
   }
 
-  #tell({ file, line, key }: Assignment, message: string): void {
+  #reportIgnored({ file, line, key }: Assignment, message: string): void {
     this.#onIgnored(`${file}:${line}: ${message}`, { line, message, key });
   }
 }
 
 function parseSignal(text: string): NodeJS.Signals | undefined {
   const name = text.startsWith('SIG') ? text : `SIG${text}`;
-  const known = Object.entries(constants.signals).find(
+  const entry = Object.entries(constants.signals).find(
     ([signal, number]) => signal === name || String(number) === text,
   );
-  return known?.[0] as NodeJS.Signals | undefined;
+  return entry?.[0] as NodeJS.Signals | undefined;
 }

@@ -5,7 +5,7 @@ import type { SpecifierValues } from '../files/specifiers.js';
 import type { Unit } from '../files/unit-file.js';
 import { isUnitName } from '../files/unit-name.js';
 
-const options = [
+const relationOptions = [
   'After',
   'Before',
   'Requires',
@@ -21,11 +21,11 @@ const options = [
   'PropagatesStopTo',
   'StopPropagatedFrom',
 ] as const;
-export type Relation = (typeof options)[number];
+export type Relation = (typeof relationOptions)[number];
 export type Relations = Readonly<Record<Relation, readonly string[]>>;
 
 /** Old spellings that systemd still accepts. */
-const oldNames: Readonly<Partial<Record<string, Relation>>> = {
+const legacyNames: Readonly<Partial<Record<string, Relation>>> = {
   BindTo: 'BindsTo',
   PropagateReloadTo: 'PropagatesReloadTo',
   PropagateReloadFrom: 'ReloadPropagatedFrom',
@@ -33,31 +33,33 @@ const oldNames: Readonly<Partial<Record<string, Relation>>> = {
   RequisiteOverridable: 'Requisite',
 };
 
-export const noRelations = Object.fromEntries(options.map((option) => [option, []])) as unknown as {
+export const noRelations = Object.fromEntries(
+  relationOptions.map((option) => [option, []]),
+) as unknown as {
   readonly [Name in Relation]: readonly never[];
 };
 
 /** Like systemd, ignores entries that are not valid unit names. */
 export function relationsOf(unit: Unit, specifiers: Omit<SpecifierValues, 'unit'>): Relations {
-  const found: Record<Relation, readonly string[]> = { ...noRelations };
-  for (const option of options) {
-    const old = Object.keys(oldNames).filter((name) => oldNames[name] === option);
-    const words = [option, ...old].flatMap((name) => unit.names('Unit', name));
-    found[option] = words
-      .map((word) => expand(word, { ...specifiers, unit: unit.name }))
+  const relations: Record<Relation, readonly string[]> = { ...noRelations };
+  for (const option of relationOptions) {
+    const aliases = Object.keys(legacyNames).filter((name) => legacyNames[name] === option);
+    const names = [option, ...aliases].flatMap((name) => unit.names('Unit', name));
+    relations[option] = names
+      .map((name) => tryExpand(name, { ...specifiers, unit: unit.name }))
       .filter(isUnitName);
   }
-  return found;
+  return relations;
 }
 
 export function isRelation(option: string): boolean {
-  return (options as readonly string[]).includes(option) || option in oldNames;
+  return (relationOptions as readonly string[]).includes(option) || option in legacyNames;
 }
 
 /** Returns an empty string if a specifier is unknown. */
-function expand(word: string, values: SpecifierValues): string {
+function tryExpand(name: string, values: SpecifierValues): string {
   try {
-    return expandSpecifiers(word, values, values.unit);
+    return expandSpecifiers(name, values, values.unit);
   } catch {
     return '';
   }

@@ -12,7 +12,7 @@ import type { OptionValues } from './option-values.js';
 export type ServiceFolder = {
   /** The path as the unit sees it. */
   readonly path: string;
-  readonly variable: (typeof kinds)[number][2];
+  readonly variable: (typeof directoryKinds)[number][2];
   readonly mode: number;
   /** When the directory is removed after the service stops. */
   readonly goes: 'always' | 'unless-restarted' | 'never';
@@ -20,50 +20,51 @@ export type ServiceFolder = {
   readonly isUsers: boolean;
 };
 
-const kinds = [
+const directoryKinds = [
   ['RuntimeDirectory', '/run', 'RUNTIME_DIRECTORY'],
   ['StateDirectory', '/var/lib', 'STATE_DIRECTORY'],
   ['CacheDirectory', '/var/cache', 'CACHE_DIRECTORY'],
   ['LogsDirectory', '/var/log', 'LOGS_DIRECTORY'],
   ['ConfigurationDirectory', '/etc', 'CONFIGURATION_DIRECTORY'],
 ] as const;
-export const folderOptions = kinds.flatMap(([key]) => [key, `${key}Mode`]);
+export const folderOptions = directoryKinds.flatMap(([key]) => [key, `${key}Mode`]);
 
 export function readFolders(unit: Unit, values: OptionValues): readonly ServiceFolder[] {
   const preserve = values.parsed(
     'RuntimeDirectoryPreserve',
-    (text) => preserved[text],
-    Object.keys(preserved).join(', '),
+    (text) => removalByPreserveValue[text],
+    Object.keys(removalByPreserveValue).join(', '),
   );
-  return kinds.flatMap(([key, base, variable]) => {
+  return directoryKinds.flatMap(([key, base, variable]) => {
     const mode = values.mode(`${key}Mode`) ?? 0o755;
-    const goes = key === 'RuntimeDirectory' ? (preserve ?? 'always') : 'never';
-    const isUsers = key !== 'ConfigurationDirectory';
+    const removal = key === 'RuntimeDirectory' ? (preserve ?? 'always') : 'never';
+    const isOwnedByUser = key !== 'ConfigurationDirectory';
     return unit.names('Service', key).flatMap((name): ServiceFolder[] => {
-      if (isBelow(name)) return [{ path: `${base}/${name}`, variable, mode, goes, isUsers }];
+      if (isRelativeSubpath(name))
+        return [{ path: `${base}/${name}`, variable, mode, goes: removal, isUsers: isOwnedByUser }];
       values.warn(key, `is ignored: "${name}" is not a path under ${base}`);
       return [];
     });
   });
 }
 
-const preserved: Readonly<Record<string, ServiceFolder['goes']>> = {
+const removalByPreserveValue: Readonly<Record<string, ServiceFolder['goes']>> = {
   no: 'always',
   restart: 'unless-restarted',
   yes: 'never',
 };
 
 export function makeFolders(
-  folders: readonly ServiceFolder[],
+  directories: readonly ServiceFolder[],
   root: string,
   account: Account | undefined,
 ): void {
-  for (const { path, variable, mode, isUsers } of folders) {
+  for (const { path, variable, mode, isUsers: isOwnedByUser } of directories) {
     try {
-      const place = resolveBelow(root, path);
-      mkdirSync(place, { recursive: true });
-      chmodSync(place, mode);
-      if (account !== undefined && isUsers) give(place, account);
+      const hostPath = resolveBelow(root, path);
+      mkdirSync(hostPath, { recursive: true });
+      chmodSync(hostPath, mode);
+      if (account !== undefined && isOwnedByUser) tryChown(hostPath, account);
     } catch (cause) {
       throw new CannotRun(variable, `${path} cannot be created: ${errorMessage(cause)}`, { cause });
     }
@@ -72,37 +73,37 @@ export function makeFolders(
 
 /** Removes the directories that do not outlive the service. */
 export function removeFolders(
-  folders: readonly ServiceFolder[],
+  directories: readonly ServiceFolder[],
   root: string,
-  isRestarted: boolean,
+  isRestarting: boolean,
 ): void {
-  for (const { path, goes } of folders) {
-    if (goes === 'never' || (isRestarted && goes === 'unless-restarted')) continue;
-    const place = resolveBelow(root, path, { followLast: false });
-    if (isThere(place)) rmSync(place, { recursive: true, force: true });
+  for (const { path, goes: removal } of directories) {
+    if (removal === 'never' || (isRestarting && removal === 'unless-restarted')) continue;
+    const hostPath = resolveBelow(root, path, { followLast: false });
+    if (isThere(hostPath)) rmSync(hostPath, { recursive: true, force: true });
   }
 }
 
 /** `mapPath` converts a path to the one that the program must use. */
 export function folderEnvironment(
-  folders: readonly ServiceFolder[],
-  place: (path: string) => string,
+  directories: readonly ServiceFolder[],
+  mapPath: (path: string) => string,
 ): Record<string, string> {
   const environment: Record<string, string> = {};
-  for (const { path, variable } of folders) {
-    environment[variable] = [environment[variable], place(path)].filter(Boolean).join(':');
+  for (const { path, variable } of directories) {
+    environment[variable] = [environment[variable], mapPath(path)].filter(Boolean).join(':');
   }
   return environment;
 }
 
-function isBelow(name: string): boolean {
+function isRelativeSubpath(name: string): boolean {
   return name !== '' && !name.startsWith('/') && !/(^|\/)\.{1,2}(\/|$)|:/.test(name);
 }
 
 /** An unprivileged user has only one ID, so all files already belong to the unit's user when chown fails. */
-function give(place: string, { uid, gid }: Account): void {
+function tryChown(hostPath: string, { uid, gid }: Account): void {
   try {
-    chownSync(place, uid, gid);
+    chownSync(hostPath, uid, gid);
   } catch {
     // Expected for an unprivileged user.
   }

@@ -50,32 +50,32 @@ export function readSetup(values: OptionValues): string | undefined {
     const number = /^[0-3]$/.test(text) ? Number(text) : schedulingClasses.indexOf(text);
     return number < 0 ? undefined : number;
   };
-  const kind = values.parsed('IOSchedulingClass', parse, schedulingClasses.join(', '));
-  if (kind !== undefined || level !== undefined) {
-    const isLevelled = kind !== 0 && kind !== 3;
-    const levelWords = isLevelled ? ` -n ${level ?? 4}` : '';
-    lines.push(`ionice -c ${kind ?? 2}${levelWords} -p $$`);
+  const ioClass = values.parsed('IOSchedulingClass', parse, schedulingClasses.join(', '));
+  if (ioClass !== undefined || level !== undefined) {
+    const hasLevels = ioClass !== 0 && ioClass !== 3;
+    const levelFlag = hasLevels ? ` -n ${level ?? 4}` : '';
+    lines.push(`ionice -c ${ioClass ?? 2}${levelFlag} -p $$`);
   }
   return lines.length === 0 ? undefined : lines.join('\n');
 }
 
 /** Returns "soft:hard" for prlimit. Both are capped at the hard limit of the user who runs the node. */
 function readLimit(key: string, limit: Limit, values: OptionValues): string | undefined {
-  const wanted = 'a number, infinity, or two of them as in 1024:4096';
+  const expected = 'a number, infinity, or two of them as in 1024:4096';
   const parse = (text: string): readonly (number | undefined)[] | undefined => {
     const parts = text.split(':').map((part) => parseAmount(part, limit.kind));
     return parts.length > 2 || parts.includes(undefined) ? undefined : parts;
   };
-  const found = values.parsed(key, parse, wanted);
-  if (found === undefined) return undefined;
-  const [soft = 0, hard = soft] = found;
-  const most = hardLimit(limit.title);
-  if (hard > most || soft > most) {
-    values.warn(key, `is lowered to ${most}: that is the limit of the user who runs the node`);
+  const amounts = values.parsed(key, parse, expected);
+  if (amounts === undefined) return undefined;
+  const [soft = 0, hard = soft] = amounts;
+  const max = hardLimit(limit.title);
+  if (hard > max || soft > max) {
+    values.warn(key, `is lowered to ${max}: that is the limit of the user who runs the node`);
   }
-  const show = (amount: number): string =>
-    Math.min(amount, most) === Infinity ? 'unlimited' : String(Math.min(amount, most));
-  return `${show(soft)}:${show(hard)}`;
+  const format = (amount: number): string =>
+    Math.min(amount, max) === Infinity ? 'unlimited' : String(Math.min(amount, max));
+  return `${format(soft)}:${format(hard)}`;
 }
 
 function parseAmount(text: string, kind: Kind): number | undefined {
@@ -96,7 +96,7 @@ function hardLimit(title: string): number {
   try {
     const line = readFileSync('/proc/self/limits', 'utf8')
       .split('\n')
-      .find((one) => one.startsWith(title));
+      .find((entry) => entry.startsWith(title));
     const hard = line?.slice(title.length).trim().split(/\s+/)[1];
     return hard === undefined || hard === 'unlimited' ? Infinity : Number(hard);
   } catch {

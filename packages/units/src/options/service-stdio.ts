@@ -12,37 +12,37 @@ export type ServiceStdio = {
   readonly errors: Output;
 };
 
-const journal = /^(journal|syslog|kmsg)(\+console)?$/;
+const journalPattern = /^(journal|syslog|kmsg)(\+console)?$/;
 const modes = { file: 'write', append: 'append', truncate: 'truncate' } as const;
 
 export function readStdio(values: OptionValues): ServiceStdio {
   const input = values.parsed('StandardInput', parseInput, 'null or file:/PATH');
   if (input === 'tty') values.warn('StandardInput', 'reads nothing: a node has no terminal');
-  const wanted = 'journal, null, inherit, file:/PATH, append:/PATH or truncate:/PATH';
+  const expected = 'journal, null, inherit, file:/PATH, append:/PATH or truncate:/PATH';
   const read = (key: string): Output | 'inherit' | undefined => {
-    const output = values.parsed(key, parseOutput, wanted);
+    const output = values.parsed(key, parseOutput, expected);
     if (output !== 'tty') return output;
     values.warn(key, 'goes to the log: a node has no terminal');
     return 'log';
   };
-  const asked = read('StandardOutput');
-  const from = typeof input === 'object' ? input.path : undefined;
+  const requested = read('StandardOutput');
+  const inputPath = typeof input === 'object' ? input.path : undefined;
   // `inherit` would duplicate stdin, which has nothing to write to.
-  const output = asked === 'inherit' ? 'null' : (asked ?? 'log');
+  const output = requested === 'inherit' ? 'null' : (requested ?? 'log');
   const errors = read('StandardError') ?? 'inherit';
-  return { input: from, output, errors: errors === 'inherit' ? output : errors };
+  return { input: inputPath, output, errors: errors === 'inherit' ? output : errors };
 }
 
 /** `toHostPath` converts a path inside the node to a path on this machine. */
-export function stdioFiles(stdio: ServiceStdio, place: (path: string) => string): StdioFiles {
+export function stdioFiles(stdio: ServiceStdio, toHostPath: (path: string) => string): StdioFiles {
   const file = (output: Output): OutputFile | undefined => {
     if (output === 'log') return undefined;
     if (output === 'null') return { path: '/dev/null', mode: 'write' };
-    return { ...output, path: place(output.path) };
+    return { ...output, path: toHostPath(output.path) };
   };
   const [output, errors] = [file(stdio.output), file(stdio.errors)];
   return {
-    ...(stdio.input === undefined ? {} : { input: place(stdio.input) }),
+    ...(stdio.input === undefined ? {} : { input: toHostPath(stdio.input) }),
     ...(output === undefined ? {} : { output }),
     ...(errors === undefined ? {} : { errors }),
   };
@@ -56,7 +56,7 @@ function parseInput(text: string): 'null' | 'tty' | { readonly path: string } | 
 
 function parseOutput(text: string): Output | 'inherit' | 'tty' | undefined {
   if (text === 'null' || text === 'inherit' || text === 'tty') return text;
-  if (journal.test(text)) return 'log';
+  if (journalPattern.test(text)) return 'log';
   const [, mode, path] = /^(file|append|truncate):(\/.*)$/.exec(text) ?? [];
   if (mode === undefined || path === undefined) return undefined;
   return { path, mode: modes[mode as keyof typeof modes] };

@@ -15,8 +15,17 @@ import type { ServiceStdio } from './service-stdio.js';
 
 type ServiceType = 'simple' | 'oneshot' | 'notify' | 'forking';
 /** All service types that systemd supports. */
-const types = ['simple', 'exec', 'idle', 'oneshot', 'notify', 'notify-reload', 'forking', 'dbus'];
-const accesses = ['none', 'main', 'exec', 'all'] as const;
+const serviceTypes = [
+  'simple',
+  'exec',
+  'idle',
+  'oneshot',
+  'notify',
+  'notify-reload',
+  'forking',
+  'dbus',
+];
+const notifyAccessValues = ['none', 'main', 'exec', 'all'] as const;
 const restartPolicies = [
   'no',
   'always',
@@ -85,15 +94,15 @@ export type Service = {
  * UnitError if the unit cannot run as configured.
  */
 export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined): Service {
-  const ignored = ignoredOptions(unit);
-  for (const one of ignored) onIgnored(one);
+  const warnings = ignoredOptions(unit);
+  for (const warning of warnings) onIgnored(warning);
   const values = new OptionValues(unit, onIgnored);
   const type = readType(unit, values);
   const commands = readCommands(unit);
   const { execStart, execStop } = commands;
   if (execStart.length === 0 && !(type === 'oneshot' && execStop.length > 0)) {
     const message = `${unit.name} has no ExecStart=: there is nothing to start`;
-    throw new UnitError('E_UNIT_FILE', [message, ...ignored.slice(0, 1)].join('. '));
+    throw new UnitError('E_UNIT_FILE', [message, ...warnings.slice(0, 1)].join('. '));
   }
   if (execStart.length > 1 && type !== 'oneshot') {
     const message = `${unit.name} has several ExecStart= lines, which only Type=oneshot may have`;
@@ -136,7 +145,7 @@ export function readService(unit: Unit, onIgnored: OnIgnored = () => undefined):
     group: unit.get('Service', 'Group'),
     permissionsStartOnly:
       parseBoolean(unit.get('Service', 'PermissionsStartOnly') ?? 'no') === true,
-    ...startLimit(values),
+    ...readStartLimit(values),
   };
 }
 
@@ -165,18 +174,18 @@ function readCommands(unit: Unit): Commands {
 }
 
 function readCommand({ key, value, file, line }: Assignment): readonly ExecLine[] {
-  const where = `${file}:${line}`;
+  const location = `${file}:${line}`;
   try {
     splitWords(value);
   } catch (cause) {
-    const why = 'to continue a value on the next line, end the line with \\';
-    const message = `${where}: a quote in ${key}= is never closed (${why}): ${value}`;
+    const hint = 'to continue a value on the next line, end the line with \\';
+    const message = `${location}: a quote in ${key}= is never closed (${hint}): ${value}`;
     throw new UnitError('E_UNIT_FILE', message, { cause });
   }
-  return parseExecLine(value, where);
+  return parseExecLine(value, location);
 }
 
-function startLimit(values: OptionValues): Pick<Service, 'startLimitBurst' | 'startLimitMs'> {
+function readStartLimit(values: OptionValues): Pick<Service, 'startLimitBurst' | 'startLimitMs'> {
   return {
     startLimitBurst: values.count(
       [
@@ -197,8 +206,8 @@ function startLimit(values: OptionValues): Pick<Service, 'startLimitBurst' | 'st
 }
 
 function readType(unit: Unit, values: OptionValues): ServiceType {
-  const isBus = unit.get('Service', 'BusName') !== undefined;
-  const type = values.oneOf('Type', types, isBus ? 'dbus' : 'simple');
+  const hasBusName = unit.get('Service', 'BusName') !== undefined;
+  const type = values.oneOf('Type', serviceTypes, hasBusName ? 'dbus' : 'simple');
   if (type === 'oneshot' || type === 'notify' || type === 'forking') return type;
   // These types are equivalent here. A program that cannot be executed always fails the start, and
   // there is no console output.
@@ -206,8 +215,8 @@ function readType(unit: Unit, values: OptionValues): ServiceType {
   const { key, file, line } = unit.list('Service', 'Type').at(-1) ??
     unit.list('Service', 'BusName').at(-1) ?? { key: 'Type', file: unit.name, line: 0 };
   const message = `${file}:${line}: [Service] ${key}=${unit.get('Service', key) ?? ''}`;
-  const why = 'is not supported by the embedded supervisor';
-  throw new UnitError('E_UNIT_UNSUPPORTED', `${message} ${why}`);
+  const reason = 'is not supported by the embedded supervisor';
+  throw new UnitError('E_UNIT_UNSUPPORTED', `${message} ${reason}`);
 }
 
 /** A relative path is resolved against /run. */
@@ -221,10 +230,10 @@ function readNotifyOptions(
   values: OptionValues,
 ): Pick<Service, 'hasNotifySocket' | 'watchdogMs' | 'watchdogSignal'> {
   const watchdogMs = values.span([['Service', 'WatchdogSec']], 0);
-  const isAsked = type === 'notify' || watchdogMs > 0;
-  const access = values.oneOf('NotifyAccess', accesses, isAsked ? 'main' : 'none');
+  const needsNotify = type === 'notify' || watchdogMs > 0;
+  const access = values.oneOf('NotifyAccess', notifyAccessValues, needsNotify ? 'main' : 'none');
   return {
-    hasNotifySocket: isAsked || access !== 'none',
+    hasNotifySocket: needsNotify || access !== 'none',
     watchdogMs: watchdogMs === Infinity ? 0 : watchdogMs,
     watchdogSignal: values.signal('WatchdogSignal', 'SIGABRT'),
   };

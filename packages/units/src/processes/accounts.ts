@@ -20,9 +20,9 @@ export function findAccount(
 ): Account {
   const account = user === undefined ? superuser : findUser(root, user);
   if (group === undefined) return account;
-  const fields = findLine(root, '/etc/group', group);
+  const fields = findEntry(root, '/etc/group', group);
   const gid = fields?.[2] ?? (isNumber(group) ? group : undefined);
-  if (gid === undefined) throw unknown('Group', group);
+  if (gid === undefined) throw unknownAccountError('Group', group);
   return { ...account, gid: Number(gid) };
 }
 
@@ -35,7 +35,7 @@ export function accountEnvironment(account: Account): Record<string, string> {
 const superuser: Account = { name: 'root', uid: 0, gid: 0, home: '/root', shell: '/bin/sh' };
 
 function findUser(root: string, user: string): Account {
-  const fields = findLine(root, '/etc/passwd', user);
+  const fields = findEntry(root, '/etc/passwd', user);
   if (fields !== undefined) {
     const [name = '', , uid, gid, , home = '', shell = ''] = fields;
     return {
@@ -47,31 +47,32 @@ function findUser(root: string, user: string): Account {
     };
   }
   if (user === superuser.name || user === '0') return superuser;
-  if (!isNumber(user)) throw unknown('User', user);
+  if (!isNumber(user)) throw unknownAccountError('User', user);
   return { name: user, uid: Number(user), gid: Number(user), home: '/', shell: '/bin/sh' };
 }
 
 /** Finds an entry by name, or else by numeric ID. */
-function findLine(root: string, file: string, wanted: string): readonly string[] | undefined {
-  const place = resolveBelow(root, file);
-  if (!isThere(place)) return undefined;
-  const lines = readNodeFile(place, file)
+function findEntry(root: string, file: string, nameOrId: string): readonly string[] | undefined {
+  const hostPath = resolveBelow(root, file);
+  if (!isThere(hostPath)) return undefined;
+  const lines = readNodeFile(hostPath, file)
     .toString()
     .split('\n')
     .map((line) => line.split(':'))
     .filter(([name, , id]) => name !== '' && isNumber(id ?? ''));
-  return lines.find(([name]) => name === wanted) ?? lines.find(([, , id]) => id === wanted);
+  return lines.find(([name]) => name === nameOrId) ?? lines.find(([, , id]) => id === nameOrId);
 }
 
 function isNumber(text: string): boolean {
   return /^\d{1,10}$/.test(text);
 }
 
-function unknown(option: 'User' | 'Group', name: string): CannotRun {
-  const [what, code] = option === 'User' ? (['USER', 217] as const) : (['GROUP', 216] as const);
-  const cure = 'Add it to the cloud-config, under users';
+function unknownAccountError(option: 'User' | 'Group', name: string): CannotRun {
+  const [statusName, code] =
+    option === 'User' ? (['USER', 217] as const) : (['GROUP', 216] as const);
+  const remedy = 'Add it to the cloud-config, under users';
   return new CannotRun(
-    what,
-    `${option}=${name} does not exist on this node (${code}/${what}). ${cure}`,
+    statusName,
+    `${option}=${name} does not exist on this node (${code}/${statusName}). ${remedy}`,
   );
 }

@@ -2,7 +2,7 @@
 // cause through its exit code, before it execs the program. (systemd.exec(5), PROCESS EXIT CODES)
 import { UnitError } from '../files/unit-file.js';
 
-const codes = {
+const exitCodes = {
   CHDIR: 200,
   EXEC: 203,
   STDIN: 208,
@@ -20,8 +20,12 @@ const codes = {
 export class CannotRun extends UnitError {
   readonly exitCode: number;
 
-  constructor(what: keyof typeof codes, why: string, options?: { readonly cause: unknown }) {
-    super('E_UNIT_START', why, options);
-    this.exitCode = codes[what];
+  constructor(
+    statusName: keyof typeof exitCodes,
+    message: string,
+    options?: { readonly cause: unknown },
+  ) {
+    super('E_UNIT_START', message, options);
+    this.exitCode = exitCodes[statusName];
   }
 }

@@ -22,7 +22,7 @@ export const notifyProblem =
  * It prints each message as a line of hex digits. It exits when its stdin closes, that is, together
  * with the supervisor.
  */
-const script = `use Socket;
+const listenerScript = `use Socket;
 my $name = shift;
 unlink $name;
 socket(my $socket, PF_UNIX, SOCK_DGRAM, 0) or die "$!\\n";
@@ -46,22 +46,22 @@ export function openNotifySocket(
   onNotification: (text: string) => void,
 ): Promise<NotifySocket> {
   mkdirSync(dirname(path), { recursive: true });
-  const child = spawn(perl ?? 'perl', ['-e', script, basename(path)], {
+  const child = spawn(perl ?? 'perl', ['-e', listenerScript, basename(path)], {
     cwd: dirname(path),
     env: {},
     stdio: ['pipe', 'pipe', 'pipe'],
   });
   const close = (): void => void child.stdin.end();
   child.stdin.on('error', () => undefined);
-  let problem = '';
-  child.stderr.on('data', (data: Buffer) => (problem += data.toString()));
+  let stderr = '';
+  child.stderr.on('data', (data: Buffer) => (stderr += data.toString()));
   return new Promise((resolve, reject) => {
     child.once('error', reject);
-    child.once('close', () => reject(new Error(`no socket at ${path}: ${problem.trim()}`)));
-    let text = '';
+    child.once('close', () => reject(new Error(`no socket at ${path}: ${stderr.trim()}`)));
+    let partialLine = '';
     child.stdout.on('data', (data: Buffer) => {
-      const lines = (text + data.toString()).split('\n');
-      text = lines.pop() ?? '';
+      const lines = (partialLine + data.toString()).split('\n');
+      partialLine = lines.pop() ?? '';
       for (const line of lines) {
         if (line === '') resolve({ close });
         else onNotification(Buffer.from(line, 'hex').toString());

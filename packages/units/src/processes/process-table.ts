@@ -15,73 +15,75 @@ export type ListedProcess = ProgramIds & {
 };
 
 /** A process's environment reads as empty only briefly, unless the process has to wait for a CPU at that moment. */
-const quickLooks = 100;
-const looksMax = 300;
-const nothing = new Int32Array(new SharedArrayBuffer(4));
+const attemptsWithoutDelay = 100;
+const attemptsMax = 300;
+const sleepCell = new Int32Array(new SharedArrayBuffer(4));
 
 /** Finds the processes that were started with this INVOCATION_ID in their environment. Excludes zombies. */
 export function processesOf(invocation: string): readonly ListedProcess[] {
-  const mark = `INVOCATION_ID=${invocation}`;
+  const marker = `INVOCATION_ID=${invocation}`;
   return pids().flatMap((pid) => {
-    const found = environmentOf(pid).includes(mark) ? readProcess(pid) : undefined;
-    return found === undefined ? [] : [found];
+    const entry = readEnvironment(pid).includes(marker) ? readProcess(pid) : undefined;
+    return entry === undefined ? [] : [entry];
   });
 }
 
 /** Retries on an empty result, because a process briefly shows no environment during exec. */
-function environmentOf(pid: number): readonly string[] {
-  for (let looks = 0; looks < looksMax; looks += 1) {
-    const text = read(pid, 'environ');
+function readEnvironment(pid: number): readonly string[] {
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const text = readProcFile(pid, 'environ');
     if (text === undefined) return [];
     if (text !== '') return text.split('\0');
     if (hasNoEnvironment(pid)) return [];
     // Sleep, because the process may be waiting for the CPU that this loop occupies.
-    if (looks >= quickLooks) Atomics.wait(nothing, 0, 0, 1);
+    if (attempt >= attemptsWithoutDelay) Atomics.wait(sleepCell, 0, 0, 1);
   }
   return [];
 }
 
 /** Whether the process has exited, is a kernel thread, or was started with an empty environment. */
 function hasNoEnvironment(pid: number): boolean {
-  const fields = statOf(pid);
+  const fields = readStatFields(pid);
   const [state = 'X'] = fields;
-  const [flags, code, start, end] = [fields[6], fields[23], fields[47], fields[48]].map(Number);
-  const isOfKernel = ((flags ?? 0) & 0x0020_0000) !== 0;
+  const [flags, codeStart, start, end] = [fields[6], fields[23], fields[47], fields[48]].map(
+    Number,
+  );
+  const isKernelThread = ((flags ?? 0) & 0x0020_0000) !== 0;
   // A new program's environment is also empty while the kernel sets it up. Its code address is set
   // only after that.
-  const isEmpty = start === end && end !== 0 && code !== 0;
-  return state === 'Z' || state === 'X' || isOfKernel || isEmpty;
+  const isEmpty = start === end && end !== 0 && codeStart !== 0;
+  return state === 'Z' || state === 'X' || isKernelThread || isEmpty;
 }
 
 /** Returns undefined if the process has exited. */
 export function readFamily(pid: number): Pick<ListedProcess, 'parent' | 'group'> | undefined {
-  const [state, parent, group] = statOf(pid);
+  const [state, parent, group] = readStatFields(pid);
   if (state === undefined || state === 'Z' || state === 'X') return undefined;
   return { parent: Number(parent), group: Number(group) };
 }
 
 function readProcess(pid: number): ListedProcess | undefined {
-  const family = readFamily(pid);
-  if (family === undefined) return undefined;
-  const numbers = /^NSpid:(.*)$/m
-    .exec(read(pid, 'status') ?? '')?.[1]
+  const ids = readFamily(pid);
+  if (ids === undefined) return undefined;
+  const namespacePids = /^NSpid:(.*)$/m
+    .exec(readProcFile(pid, 'status') ?? '')?.[1]
     ?.trim()
     .split(/\s+/);
-  const inside = Number(numbers?.at(-1) ?? pid);
-  return { pid, inside, ...family };
+  const inside = Number(namespacePids?.at(-1) ?? pid);
+  return { pid, inside, ...ids };
 }
 
 /** Finds the process whose ID is `inside` in the PID namespace of `referencePid`. */
-export function findBeside(other: number, inside: number): ListedProcess | undefined {
-  const space = spaceOf(other);
-  if (space === undefined) return undefined;
-  const isIt = (pid: number): boolean =>
-    spaceOf(pid) === space && readProcess(pid)?.inside === inside;
-  const found = pids().find(isIt);
-  return found === undefined ? undefined : readProcess(found);
+export function findBeside(referencePid: number, inside: number): ListedProcess | undefined {
+  const namespace = readPidNamespace(referencePid);
+  if (namespace === undefined) return undefined;
+  const isMatch = (pid: number): boolean =>
+    readPidNamespace(pid) === namespace && readProcess(pid)?.inside === inside;
+  const hostPid = pids().find(isMatch);
+  return hostPid === undefined ? undefined : readProcess(hostPid);
 }
 
-function spaceOf(pid: number): string | undefined {
+function readPidNamespace(pid: number): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/ns/pid`);
   } catch {
@@ -96,12 +98,12 @@ export function pids(): readonly number[] {
 }
 
 /** Returns the fields of /proc/PID/stat, starting with the state, which is the third one. */
-function statOf(pid: number): readonly string[] {
-  const stat = read(pid, 'stat');
+function readStatFields(pid: number): readonly string[] {
+  const stat = readProcFile(pid, 'stat');
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
 }
 
-function read(pid: number, file: string): string | undefined {
+function readProcFile(pid: number, file: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');
   } catch {

@@ -100,17 +100,17 @@ export const exitExec = 203;
 export const machineProcesses: Processes = {
   start(request) {
     const { onReady } = request;
-    return startProcess(request, onReady && ((pipe) => listen(pipe, onReady)));
+    return startProcess(request, onReady && ((pipe) => watchForReady(pipe, onReady)));
   },
-  signalGroup: (group, signal) => send(-group, signal),
-  signalProcess: (pid, signal) => send(pid, signal),
+  signalGroup: (group, signal) => sendSignal(-group, signal),
+  signalProcess: (pid, signal) => sendSignal(pid, signal),
   isGroupAlive(group) {
     try {
       process.kill(-group, 0);
     } catch (error) {
       return (error as { code?: unknown }).code === 'EPERM';
     }
-    return hasMember(group);
+    return hasLiveMember(group);
   },
   isProcessAlive: (pid) => readFamily(pid) !== undefined,
   processesOf,
@@ -126,36 +126,36 @@ export function startProcess(
   onPipe: ((pipe: Duplex) => void) | undefined,
 ): StartedProcess {
   const { stdio = {}, sockets = [], logFile, environment, workingDirectory, umask } = request;
-  const opened: number[] = [];
-  const before = umask === undefined ? undefined : process.umask(umask);
+  const openFds: number[] = [];
+  const previousUmask = umask === undefined ? undefined : process.umask(umask);
   try {
     const open = (path: string, flags: string | number): number => {
       const file = openSync(path, flags, 0o666);
-      opened.push(file);
+      openFds.push(file);
       return file;
     };
-    const openFor = (what: Stream, path: string, flags: string | number): number => {
+    const openStream = (stream: Stream, path: string, flags: string | number): number => {
       try {
         return open(path, flags);
       } catch (cause) {
-        const why = `${streams[what]}= cannot be opened: ${errorMessage(cause)}`;
-        throw new CannotRun(what, why, { cause });
+        const message = `${optionByStream[stream]}= cannot be opened: ${errorMessage(cause)}`;
+        throw new CannotRun(stream, message, { cause });
       }
     };
-    const log = (): number => open(logFile, 'a');
-    const write = (what: Stream, { path, mode }: OutputFile): number =>
-      openFor(what, path, outputFlags[mode]);
-    const input = stdio.input === undefined ? 'ignore' : openFor('STDIN', stdio.input, 'r');
-    const output = stdio.output === undefined ? log() : write('STDOUT', stdio.output);
+    const openLog = (): number => open(logFile, 'a');
+    const openOutput = (stream: Stream, { path, mode }: OutputFile): number =>
+      openStream(stream, path, outputFlags[mode]);
+    const input = stdio.input === undefined ? 'ignore' : openStream('STDIN', stdio.input, 'r');
+    const output = stdio.output === undefined ? openLog() : openOutput('STDOUT', stdio.output);
     // Share one descriptor. Two would have separate file offsets and overwrite each other.
     const isShared = stdio.errors !== undefined && stdio.errors.path === stdio.output?.path;
     const errors = isShared
       ? output
       : stdio.errors === undefined
-        ? log()
-        : write('STDERR', stdio.errors);
-    const { file, words, argv0 } = commandOf(request);
-    const child = spawn(file, words, {
+        ? openLog()
+        : openOutput('STDERR', stdio.errors);
+    const { file, words: args, argv0 } = buildCommand(request);
+    const child = spawn(file, args, {
       env: { ...environment },
       cwd: workingDirectory,
       detached: true,
@@ -177,17 +177,17 @@ export function startProcess(
     });
     return { pid: child.pid, exited };
   } finally {
-    for (const file of opened) closeSync(file);
-    if (before !== undefined) process.umask(before);
+    for (const file of openFds) closeSync(file);
+    if (previousUmask !== undefined) process.umask(previousUmask);
   }
 }
 
-const streams = {
+const optionByStream = {
   STDIN: 'StandardInput',
   STDOUT: 'StandardOutput',
   STDERR: 'StandardError',
 } as const;
-type Stream = keyof typeof streams;
+type Stream = keyof typeof optionByStream;
 
 /** The same flags as in systemd. `write` starts at offset 0 without truncating the file. */
 const outputFlags = {
@@ -197,24 +197,24 @@ const outputFlags = {
 } as const;
 
 /** With `setup`, the command is a shell that runs the setup and then execs the program. */
-function commandOf({
+function buildCommand({
   file,
-  words,
+  words: args,
   argv0,
   setup,
 }: ProcessRequest): Pick<ProcessRequest, 'file' | 'words' | 'argv0'> {
-  if (setup === undefined) return { file, words, argv0 };
-  const become = argv0 === undefined ? 'exec "$@"' : `exec bash -c 'exec -a "$0" "$@"' "$@"`;
-  const named = argv0 === undefined ? [] : [argv0];
-  const script = `${setup}\n${become}`;
+  if (setup === undefined) return { file, words: args, argv0 };
+  const execLine = argv0 === undefined ? 'exec "$@"' : `exec bash -c 'exec -a "$0" "$@"' "$@"`;
+  const argv0Args = argv0 === undefined ? [] : [argv0];
+  const script = `${setup}\n${execLine}`;
   return {
     file: '/bin/sh',
-    words: ['-c', script, 'sh', ...named, file, ...words],
+    words: ['-c', script, 'sh', ...argv0Args, file, ...args],
     argv0: undefined,
   };
 }
 
-function listen(pipe: Duplex, onReady: () => void): void {
+function watchForReady(pipe: Duplex, onReady: () => void): void {
   let text = '';
   pipe.on('error', () => undefined);
   pipe.on('data', (data: Buffer) => {
@@ -223,7 +223,7 @@ function listen(pipe: Duplex, onReady: () => void): void {
   });
 }
 
-function send(target: number, signal: NodeJS.Signals): void {
+function sendSignal(target: number, signal: NodeJS.Signals): void {
   try {
     process.kill(target, signal);
   } catch {
@@ -232,7 +232,7 @@ function send(target: number, signal: NodeJS.Signals): void {
 }
 
 /** Unreaped zombies keep a group ID alive, but do not count as members. */
-function hasMember(group: number): boolean {
+function hasLiveMember(group: number): boolean {
   try {
     return pids().some((pid) => readFamily(pid)?.group === group);
   } catch {

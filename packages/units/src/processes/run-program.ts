@@ -10,17 +10,17 @@ export type Finished = {
 /** Runs a program to completion, with `input` on its stdin. The output combines stdout and stderr. */
 export type Run = (
   program: string,
-  words: readonly string[],
+  args: readonly string[],
   options?: { readonly input?: string },
 ) => Promise<Finished>;
 
 /** Large enough for `systemctl show` of all units. */
 const outputBytesMax = 64 * 1024 * 1024;
 
-export const runProgram: Run = (program, words, options = {}) =>
+export const runProgram: Run = (program, args, options = {}) =>
   new Promise((resolve) => {
     const limits = { maxBuffer: outputBytesMax };
-    const child = execFile(program, words, limits, (error, stdout, stderr) => {
+    const child = execFile(program, args, limits, (error, stdout, stderr) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 127;
       const output = `${stdout}${stderr}`;
       resolve({ code, output: output === '' && error !== null ? error.message : output });

@@ -18,14 +18,15 @@ export function entriesOf(
   { before, now }: { readonly before: number | undefined; readonly now: number },
 ): readonly Entry[] {
   const texts = lines.filter((line) => line !== '');
-  let time = before ?? texts.map(timeOf).find((one) => one !== undefined) ?? now;
+  let time =
+    before ?? texts.map(parseTimestamp).find((timestamp) => timestamp !== undefined) ?? now;
   return texts.map((line) => {
-    time = timeOf(line) ?? time;
-    const said = isOfSupervisor(line) ? parseFields(line) : undefined;
-    if (said === undefined) {
+    time = parseTimestamp(line) ?? time;
+    const fields = isOfSupervisor(line) ? parseFields(line) : undefined;
+    if (fields === undefined) {
       return { unit, time, isOfSupervisor: false, isWarning: false, message: line };
     }
-    const { msg, reason, level } = said;
+    const { msg, reason, level } = fields;
     const message = `${msg ?? ''}${reason === undefined ? '' : ` (${reason})`}`;
     return { unit, time, isOfSupervisor: true, isWarning: level !== 'info', message };
   });
@@ -41,7 +42,7 @@ function parseFields(line: string): Readonly<Record<string, string | undefined>>
 }
 
 /** Corral's own programs log the time as the first field. */
-function timeOf(line: string): number | undefined {
+function parseTimestamp(line: string): number | undefined {
   const [, text] = /^\{"time":"([^"]+)"/.exec(line) ?? [];
   const time = Date.parse(text ?? '');
   return Number.isNaN(time) ? undefined : time;

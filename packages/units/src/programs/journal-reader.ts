@@ -11,42 +11,42 @@ export class JournalReader {
   readonly #logs: Logs;
   readonly #unit: string;
   #splitter = new LineSplitter();
-  #next: number;
+  #offset: number;
   /** Set when reading started in the middle of a line, which is then dropped. */
-  #isPart = false;
+  #isFirstLinePartial = false;
   /** The timestamp of the last entry. */
-  #time: number | undefined;
+  #lastTime: number | undefined;
 
   /** `from` has the same meaning as in `UnitLogs.read`. */
   constructor(logs: Logs, unit: string, from = 0) {
     this.#logs = logs;
     this.#unit = unit;
-    this.#next = from;
+    this.#offset = from;
   }
 
   /**
    * Yields the entries added since the last read. With `isFinalRead`, an unterminated last line is
    * included. `now` is the fallback for lines without a timestamp.
    */
-  async *read(now: number, isLast = false): AsyncGenerator<readonly Entry[], void, undefined> {
+  async *read(now: number, isFinalRead = false): AsyncGenerator<readonly Entry[], void, undefined> {
     for (;;) {
-      const { from, bytes, size } = await this.#logs.read(this.#unit, this.#next);
-      if (from !== this.#next) {
+      const { from, bytes, size } = await this.#logs.read(this.#unit, this.#offset);
+      if (from !== this.#offset) {
         // The log was started afresh, or this is the first read from a negative offset.
         this.#splitter = new LineSplitter();
-        this.#isPart = from > 0;
+        this.#isFirstLinePartial = from > 0;
       }
-      const piece = Buffer.from(bytes, 'base64');
-      this.#next = from + piece.length;
-      const isEnd = piece.length === 0 || this.#next >= size;
-      const lines = this.#splitter.push(piece).map(({ text }) => text);
-      if (isEnd && isLast) lines.push(this.#splitter.rest());
-      if (this.#isPart && lines.length > 0) {
+      const chunk = Buffer.from(bytes, 'base64');
+      this.#offset = from + chunk.length;
+      const isEnd = chunk.length === 0 || this.#offset >= size;
+      const lines = this.#splitter.push(chunk).map(({ text }) => text);
+      if (isEnd && isFinalRead) lines.push(this.#splitter.rest());
+      if (this.#isFirstLinePartial && lines.length > 0) {
         lines.shift();
-        this.#isPart = false;
+        this.#isFirstLinePartial = false;
       }
-      const entries = entriesOf(this.#unit, lines, { before: this.#time, now });
-      this.#time = entries.at(-1)?.time ?? this.#time;
+      const entries = entriesOf(this.#unit, lines, { before: this.#lastTime, now });
+      this.#lastTime = entries.at(-1)?.time ?? this.#lastTime;
       if (entries.length > 0) yield entries;
       if (isEnd) return;
     }
@@ -65,26 +65,26 @@ export async function lastEntries(
   {
     count,
     now,
-    isLast,
+    isLast: isFinalRead,
   }: { readonly count: number; readonly now: number; readonly isLast: boolean },
 ): Promise<{ readonly entries: readonly Entry[]; readonly reader: JournalReader }> {
   const { size } = await logs.read(unit, -1);
   for (let bytes = tailBytes; ; bytes *= 8) {
-    const isAll = !Number.isFinite(count) || bytes >= size;
-    const reader = new JournalReader(logs, unit, isAll ? 0 : -bytes);
-    let seen = 0;
+    const readsWholeLog = !Number.isFinite(count) || bytes >= size;
+    const reader = new JournalReader(logs, unit, readsWholeLog ? 0 : -bytes);
+    let readCount = 0;
     let entries: Entry[] = [];
-    for await (const more of reader.read(now, isLast)) {
-      seen += more.length;
-      for (const entry of more) entries.push(entry);
+    for await (const batch of reader.read(now, isFinalRead)) {
+      readCount += batch.length;
+      for (const entry of batch) entries.push(entry);
       if (entries.length > count) entries = count === 0 ? [] : entries.slice(-count);
     }
     // Require one extra entry, which provides the timestamp for following lines that have none.
-    if (isAll || seen > count) return { entries, reader };
+    if (readsWholeLog || readCount > count) return { entries, reader };
   }
 }
 
-type Head = {
+type Cursor = {
   readonly rest: AsyncGenerator<readonly Entry[], void, undefined>;
   entries: readonly Entry[];
   at: number;
@@ -94,27 +94,27 @@ type Head = {
 export async function* inOrder(
   logs: readonly AsyncGenerator<readonly Entry[], void, undefined>[],
 ): AsyncGenerator<readonly Entry[], void, undefined> {
-  const next = async (rest: Head['rest']): Promise<readonly Head[]> => {
+  const readBatch = async (rest: Cursor['rest']): Promise<readonly Cursor[]> => {
     const { value } = await rest.next();
     return value === undefined ? [] : [{ rest, entries: value, at: 0 }];
   };
-  let heads = (await Promise.all(logs.map(next))).flat();
-  while (heads.length > 0) {
+  let cursors = (await Promise.all(logs.map(readBatch))).flat();
+  while (cursors.length > 0) {
     const merged: Entry[] = [];
-    let first = earliest(heads);
+    let first = earliest(cursors);
     while (first.at < first.entries.length) {
       merged.push(first.entries[first.at] as Entry);
       first.at += 1;
-      if (first.at < first.entries.length) first = earliest(heads);
+      if (first.at < first.entries.length) first = earliest(cursors);
     }
     yield merged;
-    const more = await next(first.rest);
-    heads = heads.flatMap((head) => (head === first ? more : [head]));
+    const refilled = await readBatch(first.rest);
+    cursors = cursors.flatMap((cursor) => (cursor === first ? refilled : [cursor]));
   }
 }
 
 /** Every cursor must have an entry left. */
-function earliest(heads: readonly Head[]): Head {
-  const timeOf = ({ entries, at }: Head): number => entries[at]?.time ?? Infinity;
-  return heads.reduce((first, head) => (timeOf(head) < timeOf(first) ? head : first));
+function earliest(cursors: readonly Cursor[]): Cursor {
+  const nextTime = ({ entries, at }: Cursor): number => entries[at]?.time ?? Infinity;
+  return cursors.reduce((first, cursor) => (nextTime(cursor) < nextTime(first) ? cursor : first));
 }

@@ -53,11 +53,11 @@ export class UsageError extends Error {}
 
 /** Throws UsageError. */
 export function parseWords<const T extends Options>(
-  words: readonly string[],
+  args: readonly string[],
   options: T,
 ): { readonly values: Values<T>; readonly positionals: readonly string[] } {
   try {
-    const parsed = parseArgs({ args: [...words], options, allowPositionals: true });
+    const parsed = parseArgs({ args: [...args], options, allowPositionals: true });
     return { values: parsed.values, positionals: parsed.positionals };
   } catch (error) {
     throw new UsageError(argumentsMessage(error), { cause: error });
@@ -82,21 +82,24 @@ export async function runProgramOf(
 }
 
 /** Completes a name such as `web` to `web.service`. */
-export function unitNameOf(word: string): string {
-  const name = word.startsWith('/') ? word.slice(word.lastIndexOf('/') + 1) : word;
+export function unitNameOf(arg: string): string {
+  const name = arg.startsWith('/') ? arg.slice(arg.lastIndexOf('/') + 1) : arg;
   return isUnitName(name) || isPattern(name) ? name : `${name}.service`;
 }
 
-function isPattern(word: string): boolean {
-  return /[*?[]/.test(word);
+function isPattern(arg: string): boolean {
+  return /[*?[]/.test(arg);
 }
 
 /** Returns the unit names in `args`, with each pattern expanded to its matches in `knownNames`. */
-export function expandNames(words: readonly string[], known: readonly string[]): readonly string[] {
-  const names = words.map(unitNameOf).flatMap((name) => {
+export function expandNames(
+  args: readonly string[],
+  knownNames: readonly string[],
+): readonly string[] {
+  const names = args.map(unitNameOf).flatMap((name) => {
     if (!isPattern(name)) return [name];
     const pattern = patternOf(name);
-    return known.filter((one) => isUnitName(one) && pattern.test(one));
+    return knownNames.filter((knownName) => isUnitName(knownName) && pattern.test(knownName));
   });
   return [...new Set(names)];
 }

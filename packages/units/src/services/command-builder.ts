@@ -28,7 +28,7 @@ export type ProcessMapping = {
   /** In this method and in `mapWords`, `workingDir` is the program's working directory. */
   mapEnvironment(
     environment: Readonly<Record<string, string>>,
-    folder: string,
+    workingDir: string,
   ): Record<string, string>;
   /** Selects the variables that a program on the host receives. If omitted, it receives all of them. */
   passOn?(environment: Readonly<Record<string, string>>, path: string): Record<string, string>;
@@ -41,8 +41,8 @@ export type ProcessMapping = {
   ): { readonly file: string; readonly words: readonly string[] } | undefined;
   /** Translates a program's arguments for the host. Omitted if they need no translation. */
   mapWords?(
-    words: readonly string[],
-    folder: string,
+    args: readonly string[],
+    workingDir: string,
     program: { readonly path: string; readonly environment: Readonly<Record<string, string>> },
   ): readonly string[];
   /** Whether `path` is one of Corral's servers, which hold their owner's pipe and write READY=1 to it. */
@@ -53,9 +53,9 @@ export type ProcessMapping = {
 
 /** The mapping for programs that run inside the node's root, where the unit's paths apply unchanged. */
 export type InsideMapping = {
-  runsInside(path: string, words: readonly string[]): boolean;
+  runsInside(path: string, args: readonly string[]): boolean;
   /** Returns the reason, if one is known, why a program can run neither inside the root nor on the host. */
-  problem(path: string, words: readonly string[]): string | undefined;
+  problem(path: string, args: readonly string[]): string | undefined;
   /**
    * Called before a start. Resolves with the reason why a unit with these commands cannot start, if
    * there is one.
@@ -106,34 +106,34 @@ export class CommandBuilder {
     if (service.folders.length === 0) return;
     const isInside = mapping.inside !== undefined && !this.ignoresUser;
     const account = isInside
-      ? findAccount(root, this.#named(service.user), this.#named(service.group))
+      ? findAccount(root, this.#expandOptional(service.user), this.#expandOptional(service.group))
       : undefined;
-    makeFolders(this.#folders(), root, account);
+    makeFolders(this.#directories(), root, account);
   }
 
-  removeFolders(isRestarted: boolean): void {
-    removeFolders(this.#folders(), this.#options.root, isRestarted);
+  removeFolders(isRestarting: boolean): void {
+    removeFolders(this.#directories(), this.#options.root, isRestarting);
   }
 
   /** Throws CannotRun in the cases where systemd's forked process would exit before it execs the program. */
   build(
     line: ExecLine,
     onReady: (() => void) | undefined,
-    extra: Readonly<Record<string, string>>,
+    extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { service, sockets } = this.#options;
     // Corral's own servers open their ports themselves.
-    const isForMain = onReady === undefined && service.execStart.includes(line);
-    const passed = (isForMain ? sockets?.() : undefined) ?? [];
-    if (passed.length === 0) return this.#build(line, onReady, extra);
-    const names = passed.map(({ name }) => name).join(':');
-    const variables = { LISTEN_FDS: String(passed.length), LISTEN_FDNAMES: names };
-    const request = this.#build(line, onReady, { ...extra, ...variables });
+    const isMainProcess = onReady === undefined && service.execStart.includes(line);
+    const passedSockets = (isMainProcess ? sockets?.() : undefined) ?? [];
+    if (passedSockets.length === 0) return this.#build(line, onReady, extraEnvironment);
+    const names = passedSockets.map(({ name }) => name).join(':');
+    const variables = { LISTEN_FDS: String(passedSockets.length), LISTEN_FDNAMES: names };
+    const request = this.#build(line, onReady, { ...extraEnvironment, ...variables });
     // Only the new process knows its PID before the exec, so its shell sets LISTEN_PID.
     const setup = [request.setup, 'LISTEN_PID=$$', 'export LISTEN_PID'];
     return {
       ...request,
-      sockets: passed.map(({ fd }) => fd),
+      sockets: passedSockets.map(({ fd }) => fd),
       setup: setup.filter((text) => text !== undefined).join('\n'),
     };
   }
@@ -141,37 +141,37 @@ export class CommandBuilder {
   #build(
     line: ExecLine,
     onReady: (() => void) | undefined,
-    extra: Readonly<Record<string, string>>,
+    extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { name, mapping } = this.#options;
     const path = this.expand(line.path);
     const { inside } = mapping;
-    const given = this.#environment(this.#outside(extra));
-    const asked = this.#words(line, given);
-    const problem = inside?.problem(path, asked);
+    const unitEnvironment = this.#environment(this.#withHostNotifySocket(extraEnvironment));
+    const unitArgs = this.#expandArgs(line, unitEnvironment);
+    const problem = inside?.problem(path, unitArgs);
     if (problem !== undefined) throw new UnitError('E_UNIT_UNSUPPORTED', `${name}: ${problem}`);
-    if (inside?.runsInside(path, asked) === true)
-      return this.#buildInside(line, path, inside, extra);
+    if (inside?.runsInside(path, unitArgs) === true)
+      return this.#buildInside(line, path, inside, extraEnvironment);
     const workingDirectory = this.#workingDirectory();
-    const environment = mapping.mapEnvironment(given, workingDirectory);
+    const environment = mapping.mapEnvironment(unitEnvironment, workingDirectory);
     const executable = mapping.resolveExecutable(path);
     if (executable === undefined) {
-      const why = `${path} does not exist on the node or on the host`;
-      throw new CannotRun('EXEC', `${why}. Install it, or put it under the node's root`);
+      const message = `${path} does not exist on the node or on the host`;
+      throw new CannotRun('EXEC', `${message}. Install it, or put it under the node's root`);
     }
-    const unmapped = this.#words(line, environment);
-    const passed = mapping.passOn?.(environment, path) ?? environment;
-    const program = { path, environment: passed };
-    const words = mapping.mapWords?.(unmapped, workingDirectory, program) ?? unmapped;
-    if (onReady !== undefined) passed[heldPipeVariable] = '3';
+    const unmappedArgs = this.#expandArgs(line, environment);
+    const processEnvironment = mapping.passOn?.(environment, path) ?? environment;
+    const program = { path, environment: processEnvironment };
+    const args = mapping.mapWords?.(unmappedArgs, workingDirectory, program) ?? unmappedArgs;
+    if (onReady !== undefined) processEnvironment[heldPipeVariable] = '3';
     return {
       file: executable.file,
-      words: [...executable.words, ...words],
+      words: [...executable.words, ...args],
       argv0: line.argv0 === undefined ? undefined : this.expand(line.argv0),
-      environment: passed,
+      environment: processEnvironment,
       workingDirectory,
       onReady,
-      ...this.#surroundings(),
+      ...this.#commonFields(),
     };
   }
 
@@ -179,31 +179,33 @@ export class CommandBuilder {
     line: ExecLine,
     path: string,
     inside: InsideMapping,
-    extra: Readonly<Record<string, string>>,
+    extraEnvironment: Readonly<Record<string, string>>,
   ): ProcessRequest {
     const { root } = this.#options;
-    const account = this.#accountOf(line);
-    const environment = inside.mapEnvironment(this.#environment(extra, account));
+    const account = this.#accountFor(line);
+    const environment = inside.mapEnvironment(this.#environment(extraEnvironment, account));
     return {
       file: path,
-      words: this.#words(line, environment),
+      words: this.#expandArgs(line, environment),
       argv0: line.argv0 === undefined ? undefined : this.expand(line.argv0),
       environment,
       workingDirectory: `/${relative(root, this.#workingDirectory(account.home))}`,
       onReady: undefined,
       account,
-      ...this.#surroundings(),
+      ...this.#commonFields(),
     };
   }
 
   /** Rewrites the path of the sd_notify(3) socket for a program that runs on the host. */
-  #outside(extra: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-    const socket = extra['NOTIFY_SOCKET'];
-    if (socket === undefined) return extra;
-    return { ...extra, NOTIFY_SOCKET: resolveBelow(this.#options.root, socket) };
+  #withHostNotifySocket(
+    extraEnvironment: Readonly<Record<string, string>>,
+  ): Readonly<Record<string, string>> {
+    const socket = extraEnvironment['NOTIFY_SOCKET'];
+    if (socket === undefined) return extraEnvironment;
+    return { ...extraEnvironment, NOTIFY_SOCKET: resolveBelow(this.#options.root, socket) };
   }
 
-  #surroundings(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
+  #commonFields(): Pick<ProcessRequest, 'logFile' | 'umask' | 'stdio' | 'setup'> {
     const { service, root, logFile } = this.#options;
     return {
       logFile,
@@ -213,35 +215,38 @@ export class CommandBuilder {
     };
   }
 
-  #folders(): readonly ServiceFolder[] {
+  #directories(): readonly ServiceFolder[] {
     const { folders } = this.#options.service;
-    return folders.map((folder) => ({ ...folder, path: this.expand(folder.path) }));
+    return folders.map((directory) => ({ ...directory, path: this.expand(directory.path) }));
   }
 
-  #words(line: ExecLine, environment: Readonly<Record<string, string>>): readonly string[] {
-    const words = line.words.map((word) => this.expand(word));
-    return line.expands ? expandWords(words, environment) : words;
+  #expandArgs(line: ExecLine, environment: Readonly<Record<string, string>>): readonly string[] {
+    const args = line.words.map((word) => this.expand(word));
+    return line.expands ? expandWords(args, environment) : args;
   }
 
-  #accountOf(line: ExecLine): Account {
+  #accountFor(line: ExecLine): Account {
     const { service, root } = this.#options;
     const { user, group, permissionsStartOnly, execStart } = service;
     if (permissionsStartOnly && !execStart.includes(line)) {
       return findAccount(root, undefined, undefined);
     }
-    return findAccount(root, this.#named(user), this.#named(group));
+    return findAccount(root, this.#expandOptional(user), this.#expandOptional(group));
   }
 
-  #named(text: string | undefined): string | undefined {
+  #expandOptional(text: string | undefined): string | undefined {
     return text === undefined || text === '' ? undefined : this.expand(text);
   }
 
-  #environment(extra: Readonly<Record<string, string>>, account?: Account): Record<string, string> {
+  #environment(
+    extraEnvironment: Readonly<Record<string, string>>,
+    account?: Account,
+  ): Record<string, string> {
     const { service, root, mapping } = this.#options;
     const environment: Record<string, string> = {
       ...mapping.baseEnvironment,
       ...(account === undefined ? {} : accountEnvironment(account)),
-      ...folderEnvironment(this.#folders(), (path) =>
+      ...folderEnvironment(this.#directories(), (path) =>
         account === undefined ? resolveBelow(root, path) : path,
       ),
     };
@@ -253,16 +258,16 @@ export class CommandBuilder {
     for (const file of service.environmentFiles) {
       const isOptional = file.startsWith('-');
       const path = this.expand(isOptional ? file.slice(1) : file);
-      const place = resolveBelow(root, path);
-      if (!isThere(place) && isOptional) continue;
-      if (!isThere(place)) {
-        const why = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
+      const hostPath = resolveBelow(root, path);
+      if (!isThere(hostPath) && isOptional) continue;
+      if (!isThere(hostPath)) {
+        const message = `${this.#options.name}: EnvironmentFile=${path} does not exist`;
         throw new UnitError(
           'E_UNIT_START',
-          `${why}. Create it, or write -${path} if it is optional`,
+          `${message}. Create it, or write -${path} if it is optional`,
         );
       }
-      for (const [name, value] of parseEnvironmentFile(readText(place, path))) {
+      for (const [name, value] of parseEnvironmentFile(readText(hostPath, path))) {
         environment[name] = value;
       }
     }
@@ -274,7 +279,7 @@ export class CommandBuilder {
         Reflect.deleteProperty(environment, name);
       }
     }
-    return { ...environment, ...extra };
+    return { ...environment, ...extraEnvironment };
   }
 
   #workingDirectory(home = '/root'): string {
@@ -283,11 +288,11 @@ export class CommandBuilder {
     if (text === undefined) return root;
     const isOptional = text.startsWith('-');
     const path = this.expand(isOptional ? text.slice(1) : text);
-    const place = resolveBelow(root, path === '~' ? home : path);
-    if (isThere(place)) return place;
+    const hostPath = resolveBelow(root, path === '~' ? home : path);
+    if (isThere(hostPath)) return hostPath;
     if (isOptional || path === '~') return root;
-    const why = `WorkingDirectory=${path} does not exist`;
-    throw new CannotRun('CHDIR', `${why}. Create it, or write -${path} if it is optional`);
+    const message = `WorkingDirectory=${path} does not exist`;
+    throw new CannotRun('CHDIR', `${message}. Create it, or write -${path} if it is optional`);
   }
 
   /** Expands %-specifiers. */

@@ -25,8 +25,8 @@ export class ProtocolBroken extends UnitError {
 export function describeExit({ code, signal, problem, refusal }: ProcessExit): string {
   if (problem !== undefined) return `cannot be run: ${problem}`;
   if (code === null && signal === null) return 'exited with an unknown status';
-  const how = signal === null ? `exited with ${code}` : `killed by ${signal}`;
-  return refusal === undefined ? how : `${how} (${refusal})`;
+  const description = signal === null ? `exited with ${code}` : `killed by ${signal}`;
+  return refusal === undefined ? description : `${description} (${refusal})`;
 }
 
 /** A program that exits successfully when it should have kept running violates the protocol of its Type=. */

@@ -41,7 +41,7 @@ export class MainProcess {
   #watchdog: Timer | undefined;
   #markReady = (): void => undefined;
   /** A token that identifies the current start. Undefined after `close`. */
-  #run: object | undefined;
+  #runToken: object | undefined;
 
   constructor(options: MainProcessOptions) {
     this.#options = options;
@@ -51,8 +51,8 @@ export class MainProcess {
   async listen(invocation: string): Promise<void> {
     const { service, root, builder, commands, listen } = this.#options;
     this.close();
-    const run = {};
-    this.#run = run;
+    const runToken = {};
+    this.#runToken = runToken;
     const [line] = service.execStart;
     if (!service.hasNotifySocket || line === undefined || builder.isOwnServer(line)) return;
     const path = `/run/systemd/notify.${invocation.slice(0, 12)}`;
@@ -62,15 +62,15 @@ export class MainProcess {
     } catch (cause) {
       throw new UnitError('E_UNIT_START', errorMessage(cause), { cause });
     }
-    if (this.#run !== run) {
+    if (this.#runToken !== runToken) {
       socket.close();
       throw new Error('canceled');
     }
     this.#socket = socket;
-    const period = service.watchdogMs;
+    const watchdogMs = service.watchdogMs;
     commands.add({
       NOTIFY_SOCKET: path,
-      ...(period === 0 ? {} : { WATCHDOG_USEC: String(period * 1000) }),
+      ...(watchdogMs === 0 ? {} : { WATCHDOG_USEC: String(watchdogMs * 1000) }),
     });
   }
 
@@ -85,7 +85,7 @@ export class MainProcess {
   close(): void {
     this.#watchdog?.cancel();
     this.#watchdog = undefined;
-    this.#run = undefined;
+    this.#runToken = undefined;
     this.#socket?.close();
     this.#socket = undefined;
   }
@@ -104,20 +104,24 @@ export class MainProcess {
       this.#markReady = () => resolve('ready');
     });
     const markReady = (): void => this.#markReady();
-    const isOwn = builder.isOwnServer(line);
-    const { pid, exited, begun } = commands.spawn(line, isOwn ? markReady : undefined);
-    const failed = (exit: ProcessExit): CommandFailed => {
+    const isCorralServer = builder.isOwnServer(line);
+    const {
+      pid,
+      exited,
+      begun: programStarted,
+    } = commands.spawn(line, isCorralServer ? markReady : undefined);
+    const reportFailure = (exit: ProcessExit): CommandFailed => {
       commands.tellExit(exit);
       return new CommandFailed(line.path, exit);
     };
     processes.setMain({ pid, exited }, onExit);
-    if (pid === undefined) throw failed(await exited);
-    if (!isOwn && service.type !== 'notify') {
-      if (begun === undefined) markReady();
-      else void begun.then(markReady);
+    if (pid === undefined) throw reportFailure(await exited);
+    if (!isCorralServer && service.type !== 'notify') {
+      if (programStarted === undefined) markReady();
+      else void programStarted.then(markReady);
     }
-    const first = await Promise.race([ready, exited]);
-    if (first !== 'ready') throw failed(first);
+    const outcome = await Promise.race([ready, exited]);
+    if (outcome !== 'ready') throw reportFailure(outcome);
   }
 
   async #startForking(line: ExecLine, signal: AbortSignal): Promise<void> {
@@ -127,19 +131,19 @@ export class MainProcess {
       service.pidFile === undefined ? this.#guessMain() : await this.#readPidFile(signal);
     // Without a known main process, the service is up until all its processes have exited.
     processes.setMain(main && processes.adopt(main), onExit);
-    const run = this.#run;
+    const runToken = this.#runToken;
     if (main !== undefined) return;
     void processes.allEnded().then((exit) => {
-      if (this.#run === run) onExit(exit);
+      if (this.#runToken === runToken) onExit(exit);
     });
   }
 
   /** Guesses that the main process is the only one whose parent is not part of the service. */
   #guessMain(): ListedProcess | undefined {
     const { service, processes } = this.#options;
-    const all = processes.list();
-    const first = all.filter(({ parent }) => !all.some(({ pid }) => pid === parent));
-    return service.guessMainPid && first.length === 1 ? first[0] : undefined;
+    const running = processes.list();
+    const roots = running.filter(({ parent }) => !running.some(({ pid }) => pid === parent));
+    return service.guessMainPid && roots.length === 1 ? roots[0] : undefined;
   }
 
   async #readPidFile(signal: AbortSignal): Promise<ListedProcess | undefined> {
@@ -147,9 +151,9 @@ export class MainProcess {
     const path = builder.expand(service.pidFile ?? '');
     // Require two empty polls in a row, because one process may exit just as it starts the next.
     for (let wasEmpty = false; ;) {
-      const number = readNumber(resolveBelow(root, path));
-      const found = number === undefined ? undefined : processes.find(number);
-      if (found !== undefined) return found;
+      const pid = readPid(resolveBelow(root, path));
+      const mainProcess = pid === undefined ? undefined : processes.find(pid);
+      if (mainProcess !== undefined) return mainProcess;
       const { isEmpty } = processes;
       if (isEmpty && wasEmpty)
         throw new ProtocolBroken(`it exited without creating PIDFile=${path}`);
@@ -160,17 +164,17 @@ export class MainProcess {
 
   #onNotification(text: string): void {
     const { processes, onExit, onStatus } = this.#options;
-    const note = parseNotification(text);
-    const status = note.get('STATUS');
+    const notification = parseNotification(text);
+    const status = notification.get('STATUS');
     if (status !== undefined) onStatus(status);
-    const number = Number(note.get('MAINPID') ?? NaN);
-    const main = Number.isInteger(number) ? processes.find(number) : undefined;
+    const mainPid = Number(notification.get('MAINPID') ?? NaN);
+    const main = Number.isInteger(mainPid) ? processes.find(mainPid) : undefined;
     if (main !== undefined && main.pid !== processes.program?.pid && main.pid !== processes.main) {
       processes.setMain(processes.adopt(main), onExit);
     }
-    if (note.get('WATCHDOG') === '1') this.#armWatchdog();
-    if (note.get('WATCHDOG') === 'trigger') this.#options.onWatchdogTimeout();
-    if (note.get('READY') === '1') this.#markReady();
+    if (notification.get('WATCHDOG') === '1') this.#armWatchdog();
+    if (notification.get('WATCHDOG') === 'trigger') this.#options.onWatchdogTimeout();
+    if (notification.get('READY') === '1') this.#markReady();
   }
 
   /** Restarts the watchdog timer. Called for every keep-alive. */
@@ -182,9 +186,9 @@ export class MainProcess {
   }
 }
 
-function readNumber(place: string): number | undefined {
+function readPid(hostPath: string): number | undefined {
   try {
-    const text = readNodeFile(place, place).toString().trim();
+    const text = readNodeFile(hostPath, hostPath).toString().trim();
     return /^\d+$/.test(text) ? Number(text) : undefined;
   } catch {
     return undefined;

@@ -75,9 +75,9 @@ export function mayRestart(
   }
 }
 
-function isListed({ code, signal }: ProcessExit, listed: ReadonlySet<string>): boolean {
-  if (signal === null) return listed.has(String(code));
-  return listed.has(signal) || listed.has(String(constants.signals[signal]));
+function isListed({ code, signal }: ProcessExit, statuses: ReadonlySet<string>): boolean {
+  if (signal === null) return statuses.has(String(code));
+  return statuses.has(signal) || statuses.has(String(constants.signals[signal]));
 }
 
 /** Allows at most `startLimitBurst` starts within `startLimitMs`. An interval of 0 disables the limit. */
@@ -87,7 +87,7 @@ export class StartLimit {
   /** Records a start, or returns false if it would exceed the limit. Rejected starts do not count. */
   take(now: number, service: Pick<Service, 'startLimitBurst' | 'startLimitMs'>): boolean {
     if (service.startLimitMs === 0) return true;
-    const recent = this.#starts.filter((at) => now - at < service.startLimitMs);
+    const recent = this.#starts.filter((time) => now - time < service.startLimitMs);
     const isAllowed = recent.length < service.startLimitBurst;
     this.#starts = isAllowed ? [...recent, now] : recent;
     return isAllowed;

@@ -39,13 +39,13 @@ export class RunningService {
   readonly #commands: ServiceCommands;
   readonly #main: MainProcess;
   /** Describes how the service last ended. */
-  #lastEnd: string | undefined;
-  #wanted = false;
-  #restart: Timer | undefined;
+  #lastExitReason: string | undefined;
+  #isStartRequested = false;
+  #restartTimer: Timer | undefined;
   /** Kills the service when it has run for too long. */
-  #lifetime: Timer | undefined;
+  #runtimeTimer: Timer | undefined;
   /** Aborts whatever the current start is waiting for. */
-  #starting = new AbortController();
+  #startController = new AbortController();
   /**
    * During a start, an exit of the main process is saved in `#exitDuringStart` and handled when the
    * start completes.
@@ -53,9 +53,9 @@ export class RunningService {
   #isStarting = false;
   /** Whether the last stop timed out while something was still running. */
   #hadToKill = false;
-  #ended: ProcessExit | undefined;
+  #exitDuringStart: ProcessExit | undefined;
   /** Set if the supervisor killed the service, with the reason. */
-  #cause: { readonly result: Result; readonly how: string } | undefined;
+  #killCause: { readonly result: Result; readonly how: string } | undefined;
   /** The service's last STATUS= text. */
   #status: string | undefined;
   #stopping: Promise<void> | undefined;
@@ -67,15 +67,15 @@ export class RunningService {
     this.#options = options;
     this.state = new ServiceState(clock, note, onChange);
     this.#processes = new ServiceProcesses(processes, service, clock);
-    const isWanted = (): boolean => this.#wanted;
-    const parts = { ...options, processes: this.#processes };
-    this.#commands = new ServiceCommands({ ...parts, isWanted });
+    const shouldRun = (): boolean => this.#isStartRequested;
+    const dependencies = { ...options, processes: this.#processes };
+    this.#commands = new ServiceCommands({ ...dependencies, isWanted: shouldRun });
     this.#main = new MainProcess({
-      ...parts,
+      ...dependencies,
       commands: this.#commands,
       listen: (path, onNotification) => processes.listen(path, onNotification),
       onExit: (exit) => {
-        if (this.#isStarting) this.#ended = exit;
+        if (this.#isStarting) this.#exitDuringStart = exit;
         else this.#onExit(exit);
       },
       onStatus: (text) => {
@@ -85,7 +85,7 @@ export class RunningService {
           this.state.set(active, sub, { reason: this.#status });
         }
       },
-      onWatchdogTimeout: () => this.#endFor('watchdog', service.watchdogSignal),
+      onWatchdogTimeout: () => this.#killWithResult('watchdog', service.watchdogSignal),
     });
   }
 
@@ -104,52 +104,52 @@ export class RunningService {
    * has failed to.
    */
   async start(): Promise<JobResult> {
-    this.#wanted = true;
+    this.#isStartRequested = true;
     const { name, service, clock, startLimit, note, journal } = this.#options;
     if (!startLimit.take(clock.now(), service)) {
       // Include the last exit, because the cause of the repeated starts is the useful part.
-      const why = this.#lastEnd === undefined ? '' : `${this.#lastEnd}; `;
-      const reason = `${why}started too often (start limit hit)`;
+      const prefix = this.#lastExitReason === undefined ? '' : `${this.#lastExitReason}; `;
+      const reason = `${prefix}started too often (start limit hit)`;
       this.state.set('failed', 'failed', { result: 'start-limit-hit', reason });
       return 'failed';
     }
-    const first = service.execStartPre.length > 0 ? 'start-pre' : 'start';
-    this.state.set('activating', first, { reason: note });
+    const firstSubState = service.execStartPre.length > 0 ? 'start-pre' : 'start';
+    this.state.set('activating', firstSubState, { reason: note });
     await this.#cleanup;
-    if (!this.#isWanted()) return 'canceled';
+    if (!this.#shouldRun()) return 'canceled';
     if (service.type === 'oneshot') journal.info(`Starting ${name}...`);
-    const watch = { isLate: false };
+    const startup = { isLate: false };
     this.#isStarting = true;
     this.#processes.setMain(undefined);
-    this.#starting = new AbortController();
-    this.#ended = undefined;
-    this.#cause = undefined;
+    this.#startController = new AbortController();
+    this.#exitDuringStart = undefined;
+    this.#killCause = undefined;
     this.#status = undefined;
     const deadline = clock.setTimer(service.timeoutStartMs, () => {
-      watch.isLate = true;
-      this.#starting.abort();
+      startup.isLate = true;
+      this.#startController.abort();
       // The start waits for its command, which KillMode= may spare, so follow up with SIGKILL.
       void this.#processes.end().then(() => this.#processes.signalAll('SIGKILL'));
     });
     try {
       if (!(await this.#runCommands())) return 'done';
     } catch (error) {
-      if (!this.#isWanted()) return 'canceled';
-      const late = ['not ready in time', this.#status].filter((part) => part !== undefined);
-      const how = watch.isLate ? late.join(': ') : errorMessage(error);
-      const result = watch.isLate ? 'timeout' : resultFrom(error);
-      if (watch.isLate || !(error instanceof CommandFailed)) {
-        journal.warn(`${name}: Failed with result '${result}'.`, { reason: how });
+      if (!this.#shouldRun()) return 'canceled';
+      const timeoutParts = ['not ready in time', this.#status].filter((part) => part !== undefined);
+      const description = startup.isLate ? timeoutParts.join(': ') : errorMessage(error);
+      const result = startup.isLate ? 'timeout' : resultFrom(error);
+      if (startup.isLate || !(error instanceof CommandFailed)) {
+        journal.warn(`${name}: Failed with result '${result}'.`, { reason: description });
       }
       // An invalid or unsupported unit would fail in the same way on every restart.
-      const isHopeless = error instanceof UnitError && error.code !== 'E_UNIT_START';
-      this.#end(result, how, { isHopeless });
-      return watch.isLate ? 'timeout' : 'failed';
+      const isPermanent = error instanceof UnitError && error.code !== 'E_UNIT_START';
+      this.#handleEnd(result, description, { isHopeless: isPermanent });
+      return startup.isLate ? 'timeout' : 'failed';
     } finally {
       deadline.cancel();
       this.#isStarting = false;
     }
-    if (!this.#isWanted()) return 'canceled';
+    if (!this.#shouldRun()) return 'canceled';
     return this.#finishStart();
   }
 
@@ -157,20 +157,20 @@ export class RunningService {
   async #runCommands(): Promise<boolean> {
     const { service, builder } = this.#options;
     const commands = this.#commands;
-    const invocation = commands.begin(this.#starting.signal);
+    const invocation = commands.begin(this.#startController.signal);
     builder.makeFolders();
     await this.#main.listen(invocation);
-    const refusal = await this.#askCondition();
-    if (refusal !== undefined) {
-      this.#end('exec-condition', refusal);
+    const unmetReason = await this.#checkExecCondition();
+    if (unmetReason !== undefined) {
+      this.#handleEnd('exec-condition', unmetReason);
       return false;
     }
     await commands.runAll(service.execStartPre);
-    this.#nowIn('start');
+    this.#enterStartPhase('start');
     const [line] = service.execStart;
     if (service.type === 'oneshot') await commands.runAll(service.execStart, true);
-    else if (line !== undefined) await this.#main.start(line, this.#starting.signal);
-    if (service.execStartPost.length > 0) this.#nowIn('start-post');
+    else if (line !== undefined) await this.#main.start(line, this.#startController.signal);
+    if (service.execStartPost.length > 0) this.#enterStartPhase('start-post');
     await commands.runAll(service.execStartPost);
     return true;
   }
@@ -179,7 +179,7 @@ export class RunningService {
    * Returns a reason if a condition command exits with 1 to 254. Any other unsuccessful exit is a
    * failure and throws.
    */
-  async #askCondition(): Promise<string | undefined> {
+  async #checkExecCondition(): Promise<string | undefined> {
     try {
       await this.#commands.runAll(this.#options.service.execCondition);
       return undefined;
@@ -191,47 +191,52 @@ export class RunningService {
   }
 
   /** Sets the sub-state of the start, unless a stop has been requested. */
-  #nowIn(sub: string): void {
-    if (this.#wanted) this.state.set('activating', sub);
+  #enterStartPhase(sub: string): void {
+    if (this.#isStartRequested) this.state.set('activating', sub);
   }
 
   /** A simple service counts as started once its process runs, however quickly it exits. */
   #finishStart(): JobResult {
     const { name, service, note, journal, clock } = this.#options;
-    const ended = this.#ended;
+    const earlyExit = this.#exitDuringStart;
     const reason = this.#status ?? note;
     journal.info(`${service.type === 'oneshot' ? 'Finished' : 'Started'} ${name}.`);
-    if (ended !== undefined && !(service.remainAfterExit && isCleanExit(ended, service))) {
-      this.#onExit(ended);
-      return isCleanExit(ended, service) ? 'done' : 'failed';
+    if (earlyExit !== undefined && !(service.remainAfterExit && isCleanExit(earlyExit, service))) {
+      this.#onExit(earlyExit);
+      return isCleanExit(earlyExit, service) ? 'done' : 'failed';
     }
     if (service.type === 'oneshot' && !service.remainAfterExit) {
-      this.#end('success', note, { hasStarted: true });
+      this.#handleEnd('success', note, { hasStarted: true });
       return 'done';
     }
-    const hasEnded = service.type === 'oneshot' || ended !== undefined;
-    this.state.set('active', hasEnded ? 'exited' : 'running', { reason });
-    if (!hasEnded && service.runtimeMsMax !== Infinity) {
-      this.#lifetime = clock.setTimer(service.runtimeMsMax, () =>
-        this.#endFor('timeout', service.killSignal),
+    const hasExited = service.type === 'oneshot' || earlyExit !== undefined;
+    this.state.set('active', hasExited ? 'exited' : 'running', { reason });
+    if (!hasExited && service.runtimeMsMax !== Infinity) {
+      this.#runtimeTimer = clock.setTimer(service.runtimeMsMax, () =>
+        this.#killWithResult('timeout', service.killSignal),
       );
     }
     return 'done';
   }
 
   /** Kills the main process, and records `result` regardless of how the process then exits. */
-  #endFor(result: Result, signal: NodeJS.Signals): void {
+  #killWithResult(result: Result, signal: NodeJS.Signals): void {
     const { service, clock, journal, name } = this.#options;
-    if (!this.#wanted || this.#processes.main === undefined || this.#cause !== undefined) return;
+    if (
+      !this.#isStartRequested ||
+      this.#processes.main === undefined ||
+      this.#killCause !== undefined
+    )
+      return;
     const limit = result === 'watchdog' ? service.watchdogMs : service.runtimeMsMax;
-    const what = result === 'watchdog' ? 'sent no watchdog ping for' : 'ran for';
-    this.#cause = { result, how: `${what} ${limit} ms and was killed` };
+    const cause = result === 'watchdog' ? 'sent no watchdog ping for' : 'ran for';
+    this.#killCause = { result, how: `${cause} ${limit} ms and was killed` };
     journal.warn(
       `${name}: ${result === 'watchdog' ? 'Watchdog timeout' : 'Service reached runtime time limit'}.`,
     );
     this.#processes.signalMain(signal);
-    this.#lifetime?.cancel();
-    this.#lifetime = clock.setTimer(service.timeoutStopMs, () => {
+    this.#runtimeTimer?.cancel();
+    this.#runtimeTimer = clock.setTimer(service.timeoutStopMs, () => {
       this.#processes.signalMain('SIGKILL');
     });
   }
@@ -255,16 +260,16 @@ export class RunningService {
   async #stop(): Promise<void> {
     const { active } = this.state;
     const wasActive = active === 'active' || active === 'reloading';
-    const hasBegun = wasActive || this.#isStarting;
-    this.#giveUp();
+    const hasStarted = wasActive || this.#isStarting;
+    this.#cancelStart();
     const { service, journal, name, builder } = this.#options;
     if (wasActive) {
       if (service.execStop.length > 0) this.state.set('deactivating', 'stop');
       await this.#runStop('success');
     }
     await this.#cleanup;
-    await this.#endProcesses(true);
-    if (hasBegun) await this.#stopPost('success');
+    await this.#terminateProcesses(true);
+    if (hasStarted) await this.#stopPost('success');
     if (wasActive) journal.info(`Stopped ${name}.`);
     this.#main.close();
     if (this.state.active !== 'inactive' && this.state.active !== 'failed') {
@@ -278,12 +283,12 @@ export class RunningService {
   }
 
   /** Cancels the start in progress and any scheduled restart. */
-  #giveUp(): void {
-    this.#wanted = false;
+  #cancelStart(): void {
+    this.#isStartRequested = false;
     this.#hadToKill = false;
-    this.#restart?.cancel();
-    this.#lifetime?.cancel();
-    this.#starting.abort();
+    this.#restartTimer?.cancel();
+    this.#runtimeTimer?.cancel();
+    this.#startController.abort();
   }
 
   /** Runs ExecReload. Fails if the unit has none or is not active. */
@@ -298,19 +303,19 @@ export class RunningService {
     return isDone ? 'done' : 'failed';
   }
 
-  readonly #onLate = (): void => {
+  readonly #onStopTimeout = (): void => {
     this.#hadToKill = true;
   };
 
   async #runStop(result: Result): Promise<void> {
     const { execStop, timeoutStopMs } = this.#options.service;
-    const told = endVariables(result, this.#processes.mainExit);
-    await this.#commands.runWithin(timeoutStopMs, execStop, told, this.#onLate);
+    const variables = endVariables(result, this.#processes.mainExit);
+    await this.#commands.runWithin(timeoutStopMs, execStop, variables, this.#onStopTimeout);
   }
 
   /** Sends SIGKILL to all remaining processes immediately. The service is not restarted. */
   async kill(): Promise<void> {
-    this.#giveUp();
+    this.#cancelStart();
     this.#commands.end();
     await this.#processes.kill();
     this.#main.close();
@@ -325,91 +330,96 @@ export class RunningService {
   /** Restarts and the watchdog are suspended while the node is paused. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#processes.signalAll(signal);
-    this.#restart?.cancel();
+    this.#restartTimer?.cancel();
     if (signal === 'SIGSTOP') this.#main.pause();
     else this.#main.goOn();
-    if (signal === 'SIGCONT' && this.state.sub === 'auto-restart') this.#restartLater();
+    if (signal === 'SIGCONT' && this.state.sub === 'auto-restart') this.#scheduleRestart();
   }
 
-  #restartLater(): void {
+  #scheduleRestart(): void {
     const { clock, service } = this.#options;
-    this.#restart = clock.setTimer(service.restartMs, () => {
+    this.#restartTimer = clock.setTimer(service.restartMs, () => {
       void this.start();
     });
   }
 
   #onExit(exit: ProcessExit): void {
-    if (!this.#isWanted()) return;
+    if (!this.#shouldRun()) return;
     const { service, logger, journal, name } = this.#options;
-    const { result, how } = this.#cause ?? { result: undefined, how: describeExit(exit) };
-    logger.info('service exited', { unit: name, how });
-    const clean = result === undefined && isCleanExit(exit, service);
-    if (clean && service.remainAfterExit) {
+    const { result, how: description } = this.#killCause ?? {
+      result: undefined,
+      how: describeExit(exit),
+    };
+    logger.info('service exited', { unit: name, how: description });
+    const isClean = result === undefined && isCleanExit(exit, service);
+    if (isClean && service.remainAfterExit) {
       this.state.set('active', 'exited');
       return;
     }
-    if (clean) journal.info(`${name}: Deactivated successfully.`);
+    if (isClean) journal.info(`${name}: Deactivated successfully.`);
     else this.#commands.tellExit(exit);
-    this.#end(result ?? (clean ? 'success' : resultOf(exit)), how, { hasStarted: true });
+    this.#handleEnd(result ?? (isClean ? 'success' : resultOf(exit)), description, {
+      hasStarted: true,
+    });
   }
 
   /**
    * Handles an end that was not requested. Terminates the remaining processes, and schedules a
    * restart if the policy calls for one.
    */
-  #end(
+  #handleEnd(
     result: Result,
-    how: string | undefined,
-    { hasStarted = false, isHopeless = false } = {},
+    description: string | undefined,
+    { hasStarted = false, isHopeless: isPermanent = false } = {},
   ): void {
     const { service, builder } = this.#options;
-    const again = !isHopeless && mayRestart(service, result, this.#processes.mainExit);
-    this.#lastEnd = how;
-    this.#lifetime?.cancel();
+    const willRestart = !isPermanent && mayRestart(service, result, this.#processes.mainExit);
+    this.#lastExitReason = description;
+    this.#runtimeTimer?.cancel();
     // A service that had started and exited cleanly runs its stop commands too.
     const stopped = hasStarted && result === 'success' ? this.#runStop(result) : Promise.resolve();
     this.#cleanup = stopped
-      .then(() => this.#endProcesses())
+      .then(() => this.#terminateProcesses())
       .then(() => this.#stopPost(result))
       .then(() => {
         this.#main.close();
-        builder.removeFolders(again);
+        builder.removeFolders(willRestart);
       })
       .catch(() => undefined);
-    if (again) {
-      const reason = `${how ?? 'it exited'}; restarts in ${service.restartMs} ms`;
+    if (willRestart) {
+      const reason = `${description ?? 'it exited'}; restarts in ${service.restartMs} ms`;
       this.state.set('activating', 'auto-restart', { result, reason });
-      this.#restartLater();
+      this.#scheduleRestart();
     } else if (result === 'success' || result === 'exec-condition') {
       const isDone = service.type === 'oneshot' && result === 'success';
-      this.state.set('inactive', 'dead', { result, reason: how, isDone });
+      this.state.set('inactive', 'dead', { result, reason: description, isDone });
     } else {
-      this.state.set('failed', 'failed', { result, reason: how });
+      this.state.set('failed', 'failed', { result, reason: description });
     }
   }
 
   async #stopPost(result: Result): Promise<void> {
     const { execStopPost, timeoutStopMs } = this.#options.service;
-    const told = endVariables(result, this.#processes.mainExit);
-    await this.#commands.runWithin(timeoutStopMs, execStopPost, told, this.#onLate);
-    await this.#endProcesses();
+    const variables = endVariables(result, this.#processes.mainExit);
+    await this.#commands.runWithin(timeoutStopMs, execStopPost, variables, this.#onStopTimeout);
+    await this.#terminateProcesses();
   }
 
   /** With `isStop`, also goes through the sub-states of a requested stop. */
-  async #endProcesses(isStop = false): Promise<void> {
+  async #terminateProcesses(isStop = false): Promise<void> {
     if (isStop && this.state.active !== 'inactive' && this.state.active !== 'failed') {
       this.state.set('deactivating', 'stop-sigterm');
     }
-    const isGone = await this.#processes.end((isLate) => {
-      this.#hadToKill ||= isLate;
+    const allExited = await this.#processes.end((isTimedOut) => {
+      this.#hadToKill ||= isTimedOut;
       if (isStop) this.state.set('deactivating', 'stop-sigkill');
     });
-    if (!isGone)
+    if (!allExited)
       this.#options.logger.warn('some processes are still running', { unit: this.#options.name });
   }
 
   /** A method prevents TypeScript from narrowing the field, which a stop can change while a start is waiting. */
-  #isWanted(): boolean {
-    return this.#wanted;
+  #shouldRun(): boolean {
+    return this.#isStartRequested;
   }
 }

@@ -29,9 +29,9 @@ type ServiceCommandsOptions = {
 
 export class ServiceCommands {
   readonly #options: ServiceCommandsOptions;
-  #common: Environment = {};
-  #starting = new AbortController().signal;
-  #isOver = false;
+  #sharedEnvironment: Environment = {};
+  #startSignal = new AbortController().signal;
+  #isClosed = false;
 
   constructor(options: ServiceCommandsOptions) {
     this.#options = options;
@@ -39,29 +39,29 @@ export class ServiceCommands {
 
   /** Begins a new start, which `signal` can abort. Returns its invocation ID. */
   begin(signal: AbortSignal): string {
-    this.#starting = signal;
+    this.#startSignal = signal;
     const invocation = randomUUID().replaceAll('-', '');
-    this.#common = { INVOCATION_ID: invocation };
-    this.#isOver = false;
+    this.#sharedEnvironment = { INVOCATION_ID: invocation };
+    this.#isClosed = false;
     return invocation;
   }
 
   /** Prevents any command from starting until the next invocation, including commands that are already waiting. */
   end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
   }
 
   /** Adds variables to the environment of all commands until the next invocation. */
-  add(common: Environment): void {
-    this.#common = { ...this.#common, ...common };
+  add(variables: Environment): void {
+    this.#sharedEnvironment = { ...this.#sharedEnvironment, ...variables };
   }
 
   /** Runs start commands in sequence. Rejects if the start is aborted in the meantime. */
   async runAll(lines: readonly ExecLine[], isMain = false): Promise<void> {
-    this.#starting.throwIfAborted();
+    this.#startSignal.throwIfAborted();
     for (const line of lines) {
       await this.run(line, isMain);
-      this.#starting.throwIfAborted();
+      this.#startSignal.throwIfAborted();
     }
   }
 
@@ -73,23 +73,23 @@ export class ServiceCommands {
   async runWithin(
     limitMs: number,
     lines: readonly ExecLine[],
-    extra: Environment = {},
-    onLate: () => void = () => undefined,
+    extraEnvironment: Environment = {},
+    onTimeout: () => void = () => undefined,
   ): Promise<boolean> {
     const { name, clock, journal } = this.#options;
-    const late = new AbortController();
+    const timeout = new AbortController();
     const deadline = clock.setTimer(limitMs, () => {
-      onLate();
-      late.abort();
+      onTimeout();
+      timeout.abort();
     });
     try {
       for (const line of lines) {
-        await this.run(line, false, extra, late.signal);
-        if (late.signal.aborted) return false;
+        await this.run(line, false, extraEnvironment, timeout.signal);
+        if (timeout.signal.aborted) return false;
       }
       return true;
     } catch (error) {
-      if (!(error instanceof CommandFailed || this.#isOver)) {
+      if (!(error instanceof CommandFailed || this.#isClosed)) {
         journal.warn(`${name}: Failed to run a command.`, { reason: errorMessage(error) });
       }
       return false;
@@ -105,39 +105,45 @@ export class ServiceCommands {
   async run(
     line: ExecLine,
     isMain = false,
-    extra: Environment = {},
+    extraEnvironment: Environment = {},
     signal?: AbortSignal,
   ): Promise<void> {
     const { processes, service } = this.#options;
-    const { pid, exited } = this.spawn(line, undefined, extra);
+    const { pid, exited } = this.spawn(line, undefined, extraEnvironment);
     if (isMain) processes.setMain({ pid, exited });
     signal?.addEventListener('abort', () => pid !== undefined && processes.killGroup(pid));
     const exit = await exited;
-    const clean = exit.code === 0 || (isMain && isCleanExit(exit, service));
-    if (clean || line.ignoreFailure) return;
+    const isClean = exit.code === 0 || (isMain && isCleanExit(exit, service));
+    if (isClean || line.ignoreFailure) return;
     this.tellExit(exit, isMain ? 'Main' : 'Control');
     throw new CommandFailed(line.path, exit);
   }
 
   /** Logs an exit, unless it is that of a main process that was asked to stop. */
   tellExit(exit: ProcessExit, kind = 'Main'): void {
-    const { name, journal, isWanted } = this.#options;
+    const { name, journal, isWanted: shouldRun } = this.#options;
     const fields = exit.problem === undefined ? {} : { reason: exit.problem };
-    if (isWanted() || kind === 'Control')
+    if (shouldRun() || kind === 'Control')
       journal.warn(`${name}: ${kind} process exited, ${exitWords(exit)}`, fields);
   }
 
   spawn(
     line: ExecLine,
     onReady: (() => void) | undefined,
-    extra: Environment = {},
+    extraEnvironment: Environment = {},
   ): StartedProcess {
     const { builder, processes } = this.#options;
-    if (this.#isOver) throw new Error('canceled');
+    if (this.#isClosed) throw new Error('canceled');
     const main = processes.program?.inside ?? processes.main;
-    const told = main === undefined ? {} : { MAINPID: String(main) };
+    const mainPidVariable = main === undefined ? {} : { MAINPID: String(main) };
     try {
-      return processes.start(builder.build(line, onReady, { ...this.#common, ...told, ...extra }));
+      return processes.start(
+        builder.build(line, onReady, {
+          ...this.#sharedEnvironment,
+          ...mainPidVariable,
+          ...extraEnvironment,
+        }),
+      );
     } catch (error) {
       if (!(error instanceof CannotRun)) throw error;
       const exit = { code: error.exitCode, signal: null, problem: error.message };
@@ -153,10 +159,10 @@ export class ServiceCommands {
 export function endVariables(result: Result, exit: ProcessExit | undefined): Environment {
   const { code = null, signal = null } = exit ?? {};
   if (exit === undefined || (code === null && signal === null)) return { SERVICE_RESULT: result };
-  const how = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
+  const signalOutcome = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
   return {
     SERVICE_RESULT: result,
-    EXIT_CODE: signal === null ? 'exited' : how,
+    EXIT_CODE: signal === null ? 'exited' : signalOutcome,
     EXIT_STATUS: signal?.replace('SIG', '') ?? String(code),
   };
 }

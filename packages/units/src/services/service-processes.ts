@@ -11,16 +11,16 @@ import type {
 } from '../processes/processes.js';
 
 /** A group should be gone right after SIGKILL. Anything that remains after this long cannot be killed. */
-const killedMsMax = 2_000;
+const killWaitMs = 2_000;
 const pollMs = 20;
 /**
  * Poll intervals for processes that are not our children: an adopted main process, and all
  * processes of a service without one.
  */
 const adoptedPollMs = 200;
-const othersPollMs = 1_000;
+const allExitedPollMs = 1_000;
 
-type Main = {
+type MainHandle = {
   /** Undefined if the process could not be started. */
   readonly pid: number | undefined;
   readonly exited: Promise<ProcessExit>;
@@ -36,7 +36,7 @@ export class ServiceProcesses {
   readonly #groups = new Map<number, Promise<unknown>>();
   /** The INVOCATION_ID of the last start, which identifies its processes on platforms that can list them. */
   #invocation = '';
-  #main: Main | undefined;
+  #main: MainHandle | undefined;
   #mainExit: ProcessExit | undefined;
 
   constructor(processes: Processes, service: Service, clock: Clock) {
@@ -69,7 +69,10 @@ export class ServiceProcesses {
   }
 
   /** Sets the main process. `onExit` is called when it exits, unless it has been replaced by then. */
-  setMain(main: Main | undefined, onExit: (exit: ProcessExit) => void = () => undefined): void {
+  setMain(
+    main: MainHandle | undefined,
+    onExit: (exit: ProcessExit) => void = () => undefined,
+  ): void {
     this.#main = main;
     this.#mainExit = undefined;
     void main?.exited.then((exit) => {
@@ -81,19 +84,22 @@ export class ServiceProcesses {
   }
 
   /** Tracks a process that was not started here. Its exit can be detected, but its status is unknown. */
-  adopt(process: ListedProcess): Main {
+  adopt(process: ListedProcess): MainHandle {
     this.#groups.set(process.group, Promise.resolve());
-    const exited = this.#until(() => !this.#processes.isProcessAlive(process.pid), adoptedPollMs);
+    const exited = this.#pollUntil(
+      () => !this.#processes.isProcessAlive(process.pid),
+      adoptedPollMs,
+    );
     return { pid: process.pid, ids: process, exited };
   }
 
   /** Resolves when all processes of the service have exited. */
   allEnded(): Promise<ProcessExit> {
-    const isOver = (): boolean => {
-      this.#gather();
-      return this.#living().length === 0;
+    const isDone = (): boolean => {
+      this.#discoverGroups();
+      return this.#liveGroups().length === 0;
     };
-    return this.#until(isOver, othersPollMs);
+    return this.#pollUntil(isDone, allExitedPollMs);
   }
 
   /** Lists the running processes of the last invocation. */
@@ -112,12 +118,12 @@ export class ServiceProcesses {
    * to the service.
    */
   find(inside: number): ListedProcess | undefined {
-    return this.list().find((one) => one.inside === inside) ?? this.#processes.find?.(inside);
+    return this.list().find((entry) => entry.inside === inside) ?? this.#processes.find?.(inside);
   }
 
   /** Also signals the processes that have left the service's groups. */
   signalAll(signal: NodeJS.Signals): void {
-    this.#gather();
+    this.#discoverGroups();
     this.#signalGroups(signal);
   }
 
@@ -133,7 +139,7 @@ export class ServiceProcesses {
   /** Sends SIGKILL to all processes immediately. Resolves with false if any survive. */
   kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<boolean> {
     this.signalAll(signal);
-    return this.#gone(killedMsMax, signal, true);
+    return this.#waitUntilGone(killWaitMs, signal, true);
   }
 
   /**
@@ -141,10 +147,10 @@ export class ServiceProcesses {
    * before sending SIGKILL, with `isTimedOut` set if the stop timeout expired. Returns false if any
    * processes survive.
    */
-  async end(onKill: (isLate: boolean) => void = () => undefined): Promise<boolean> {
+  async end(onKill: (isTimedOut: boolean) => void = () => undefined): Promise<boolean> {
     const { killMode, killSignal, sendSigkill, sendSighup, timeoutStopMs } = this.#service;
-    this.#gather();
-    if (this.#living().length === 0 || killMode === 'none') return true;
+    this.#discoverGroups();
+    if (this.#liveGroups().length === 0 || killMode === 'none') return true;
     const signals = sendSighup ? [killSignal, 'SIGHUP' as const] : [killSignal];
     for (const signal of signals) {
       if (killMode === 'control-group') this.#signalGroups(signal);
@@ -152,33 +158,37 @@ export class ServiceProcesses {
     }
     // A process stopped by SIGSTOP cannot act on SIGTERM until it is continued.
     this.#signalGroups('SIGCONT');
-    let isLate = true;
+    let isTimedOut = true;
     if (killMode === 'mixed' || killMode === 'process') {
       const exited = this.#main?.exited ?? Promise.resolve();
-      isLate = !(await this.#within(exited, timeoutStopMs));
+      isTimedOut = !(await this.#settlesWithin(exited, timeoutStopMs));
       if (killMode === 'process') {
         if (!sendSigkill) return true;
-        if (isLate) onKill(isLate);
+        if (isTimedOut) onKill(isTimedOut);
         this.signalMain(this.#service.finalKillSignal);
         return true;
       }
-    } else if (await this.#gone(timeoutStopMs, killSignal)) {
+    } else if (await this.#waitUntilGone(timeoutStopMs, killSignal)) {
       return true;
     }
     if (!sendSigkill) return true;
-    onKill(isLate);
+    onKill(isTimedOut);
     return this.kill(this.#service.finalKillSignal);
   }
 
   /** Sends `signal` to groups that appear while waiting or, with `isRepeated`, to all groups on every poll. */
-  async #gone(limitMs: number, signal: NodeJS.Signals, isRepeated = false): Promise<boolean> {
-    const end = this.#clock.now() + limitMs;
-    await this.#within(Promise.all(this.#groups.values()), limitMs);
+  async #waitUntilGone(
+    limitMs: number,
+    signal: NodeJS.Signals,
+    isRepeated = false,
+  ): Promise<boolean> {
+    const deadline = this.#clock.now() + limitMs;
+    await this.#settlesWithin(Promise.all(this.#groups.values()), limitMs);
     for (;;) {
-      const late = this.#gather();
-      if (this.#living().length === 0) break;
-      if (this.#clock.now() >= end) return false;
-      for (const group of isRepeated ? this.#groups.keys() : late) {
+      const newGroups = this.#discoverGroups();
+      if (this.#liveGroups().length === 0) break;
+      if (this.#clock.now() >= deadline) return false;
+      for (const group of isRepeated ? this.#groups.keys() : newGroups) {
         this.#processes.signalGroup(group, signal);
       }
       await this.#clock.sleep(pollMs);
@@ -191,7 +201,7 @@ export class ServiceProcesses {
     for (const group of this.#groups.keys()) this.#processes.signalGroup(group, signal);
   }
 
-  #living(): readonly number[] {
+  #liveGroups(): readonly number[] {
     // A child's exit is reported by an event. Other processes have to be polled.
     const child = this.#main?.ids === undefined ? this.main : undefined;
     for (const group of [...this.#groups.keys()]) {
@@ -201,30 +211,30 @@ export class ServiceProcesses {
   }
 
   /** Finds processes that have created their own group, and returns the new groups. */
-  #gather(): readonly number[] {
-    const known = new Set<number | undefined>(
+  #discoverGroups(): readonly number[] {
+    const knownGroups = new Set<number | undefined>(
       [...this.#groups.keys()].flatMap((group) => [group, this.#processes.programOf?.(group)?.pid]),
     );
-    const found = new Set(this.list().map(({ group }) => group));
-    const late = [...found].filter((group) => !known.has(group));
-    for (const group of late) this.#groups.set(group, Promise.resolve());
-    return late;
+    const currentGroups = new Set(this.list().map(({ group }) => group));
+    const newGroups = [...currentGroups].filter((group) => !knownGroups.has(group));
+    for (const group of newGroups) this.#groups.set(group, Promise.resolve());
+    return newGroups;
   }
 
-  async #until(isOver: () => boolean, pollMs: number): Promise<ProcessExit> {
-    while (!isOver()) await this.#clock.sleep(pollMs);
+  async #pollUntil(isDone: () => boolean, pollMs: number): Promise<ProcessExit> {
+    while (!isDone()) await this.#clock.sleep(pollMs);
     return { code: null, signal: null };
   }
 
   /** Returns false if `limitMs` expires first. */
-  async #within(what: Promise<unknown>, limitMs: number): Promise<boolean> {
-    const enough = new AbortController();
-    const late = this.#clock.sleep(limitMs, { signal: enough.signal }).then(
+  async #settlesWithin(promise: Promise<unknown>, limitMs: number): Promise<boolean> {
+    const controller = new AbortController();
+    const timeout = this.#clock.sleep(limitMs, { signal: controller.signal }).then(
       () => false,
       () => false,
     );
-    const isInTime = await Promise.race([what.then(() => true), late]);
-    enough.abort();
+    const isInTime = await Promise.race([promise.then(() => true), timeout]);
+    controller.abort();
     return isInTime;
   }
 }

@@ -22,7 +22,7 @@ export type UnitState = {
   readonly warnings?: readonly string[];
 };
 
-type Change = {
+type StateChange = {
   readonly result?: Result;
   readonly reason?: string | undefined;
   /** The service completed, as opposed to being stopped. systemd does not distinguish the two. */
@@ -30,7 +30,7 @@ type Change = {
 };
 
 /** `isSummaryChanged` is true if the state that `corral status` shows has changed too. */
-export type OnServiceChange = (isNews: boolean) => void;
+export type OnServiceChange = (isSummaryChanged: boolean) => void;
 
 export class ServiceState {
   active: ActiveState = 'inactive';
@@ -58,22 +58,22 @@ export class ServiceState {
   }
 
   /** Fields omitted from `change` keep their values, except `isDone`. */
-  set(active: ActiveState, sub: string, change: Change = {}): void {
-    const isSame = active === this.active && sub === this.sub;
+  set(active: ActiveState, sub: string, change: StateChange = {}): void {
+    const isUnchanged = active === this.active && sub === this.sub;
     if (active !== this.active) this.since = this.#clock.wallTime();
     this.active = active;
     this.sub = sub;
     this.result = change.result ?? this.result;
     if ('reason' in change) this.reason = change.reason;
     this.#isDone = change.isDone === true;
-    const before = this.word;
-    this.word = words[active] ?? before;
-    if (!isSame) this.#onChange(this.word !== before);
+    const previousSummary = this.word;
+    this.word = summaryByActiveState[active] ?? previousSummary;
+    if (!isUnchanged) this.#onChange(this.word !== previousSummary);
   }
 }
 
 /** Undefined means that the unit keeps its previous summary, as it does while stopping. */
-const words: Readonly<Record<ActiveState, ServiceState['word'] | undefined>> = {
+const summaryByActiveState: Readonly<Record<ActiveState, ServiceState['word'] | undefined>> = {
   active: 'active',
   inactive: 'inactive',
   activating: 'activating',

@@ -27,8 +27,8 @@ export function exitWords(exit: ProcessExit): string {
       ? 'code=unknown'
       : `code=exited, status=${code}/${statusNames[code] ?? 'n/a'}`;
   }
-  const how = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
-  return `code=${how}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;
+  const outcome = resultOf(exit) === 'core-dump' ? 'dumped' : 'killed';
+  return `code=${outcome}, status=${constants.signals[signal]}/${signal.replace('SIG', '')}`;
 }
 
 /** Starts a new line first if a program left the last one unterminated. */
@@ -37,9 +37,9 @@ function appendLine(path: string, line: string): void {
     const file = openSync(path, 'a+', 0o644);
     try {
       const { size } = fstatSync(file);
-      const last = Buffer.alloc(1, '\n');
-      if (size > 0) readSync(file, last, 0, 1, size - 1);
-      writeSync(file, last.toString('latin1') === '\n' ? line : `\n${line}`);
+      const lastByte = Buffer.alloc(1, '\n');
+      if (size > 0) readSync(file, lastByte, 0, 1, size - 1);
+      writeSync(file, lastByte.toString('latin1') === '\n' ? line : `\n${line}`);
     } finally {
       closeSync(file);
     }

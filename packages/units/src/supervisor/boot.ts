@@ -37,10 +37,10 @@ export function planBoot(
     ...linkedUnits(root, target, 'requires'),
   ]);
   wanted.push(...(options.wanted ?? configuredUnits(root)));
-  const asked = afterwards(commands);
+  const commandStates = statesAfterCommands(commands);
   return {
-    wanted: wanted.filter((name) => !asked.has(name)),
-    listed: [...asked].flatMap(([name, isUp]) => (isUp ? [name] : [])),
+    wanted: wanted.filter((name) => !commandStates.has(name)),
+    listed: [...commandStates].flatMap(([name, isUp]) => (isUp ? [name] : [])),
   };
 }
 
@@ -49,15 +49,15 @@ export function planBoot(
  * corral-node.service does in a container.
  */
 function configuredUnits(root: string): readonly string[] {
-  const stack = ['etcd2.service', 'locksmithd.service'];
-  return stack.filter((name) => hasDropIn(root, name, '20-cloudinit.conf'));
+  const stackUnits = ['etcd2.service', 'locksmithd.service'];
+  return stackUnits.filter((name) => hasDropIn(root, name, '20-cloudinit.conf'));
 }
 
 /**
  * Returns which units are up after running `commands` on a freshly booted machine. Nothing is
  * running yet, so a restart is a start, and a reload does nothing.
  */
-function afterwards(commands: readonly UnitCommand[]): ReadonlyMap<string, boolean> {
+function statesAfterCommands(commands: readonly UnitCommand[]): ReadonlyMap<string, boolean> {
   const units = new Map<string, boolean>();
   for (const { command, unit } of commands) {
     const isUp = ['start', 'restart', 'reload-or-restart'].includes(command);

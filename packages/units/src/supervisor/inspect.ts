@@ -45,7 +45,7 @@ export type FoundUnit = {
 export type InspectContext = CheckContext & { isOwnServer(path: string): boolean };
 
 /** The unit types that process nodes do not support, with the reason. */
-const foreignKinds: ReadonlyMap<string, string> = new Map([
+const unsupportedTypeReasons: ReadonlyMap<string, string> = new Map([
   ['mount', 'process nodes cannot mount file systems; use --runtime docker'],
   ['automount', 'process nodes cannot mount file systems; use --runtime docker'],
   ['swap', 'process nodes use the swap space of the host and cannot change it'],
@@ -56,8 +56,8 @@ const foreignKinds: ReadonlyMap<string, string> = new Map([
 
 /** Never throws because of a unit file's contents. */
 export function inspectUnit(name: string, context: InspectContext): Inspected {
-  const foreign = foreignName(name);
-  if (foreign !== undefined) return { kind: 'skipped', reason: foreign };
+  const unsupportedReason = unsupportedNameReason(name);
+  if (unsupportedReason !== undefined) return { kind: 'skipped', reason: unsupportedReason };
   try {
     const loaded = loadUnit(context.root, name);
     if (loaded.kind === 'not-found' && name.endsWith('.target')) return { kind: 'stand-in' };
@@ -68,42 +68,49 @@ export function inspectUnit(name: string, context: InspectContext): Inspected {
     return inspectLoaded(loaded.unit, context);
   } catch (error) {
     if (!(error instanceof UnitError)) throw error;
-    return flawed(error);
+    return errorToInspection(error);
   }
 }
 
 /** Returns the reason why a unit of this name cannot run here, regardless of its file. */
-function foreignName(name: string): string | undefined {
+function unsupportedNameReason(name: string): string | undefined {
   if (/^docker(-[a-z]+)?\.(service|socket)$/.test(name)) {
     return 'process nodes have no Docker daemon; use --runtime docker';
   }
   const type = typeOf(name);
   if (type === 'service' || passiveKinds.has(type)) return undefined;
-  return foreignKinds.get(type) ?? `the embedded supervisor does not run ${type} units`;
+  return unsupportedTypeReasons.get(type) ?? `the embedded supervisor does not run ${type} units`;
 }
 
 /** Determines a unit's load state, ignoring its conditions. Never throws because of a unit file's contents. */
 export function findUnit(name: string, context: InspectContext): FoundUnit {
-  const loaded = attempt(() => loadUnit(context.root, name));
+  const loaded = catchUnitError(() => loadUnit(context.root, name));
   if (loaded instanceof UnitError) return { loadState: 'bad-setting', reason: loaded.message };
   // The supervisor treats every target as loaded, even without a file.
   if (name.endsWith('.target') && loaded.kind === 'not-found') return { loadState: 'loaded' };
   if (loaded.kind !== 'loaded') return { loadState: loaded.kind };
   const { unit, path } = loaded;
-  const reason = foreignName(name) ?? flawOf(unit, context);
+  const reason = unsupportedNameReason(name) ?? findLoadProblem(unit, context);
   return { loadState: reason === undefined ? 'loaded' : 'bad-setting', reason, unit, path };
 }
 
-function flawOf(unit: Unit, context: InspectContext): string | undefined {
-  const read = attempt(() => readDefinition(unit, context, () => undefined));
-  return read instanceof UnitError ? read.message : unfit(unit, read, context);
+function findLoadProblem(unit: Unit, context: InspectContext): string | undefined {
+  const definition = catchUnitError(() => readDefinition(unit, context, () => undefined));
+  return definition instanceof UnitError
+    ? definition.message
+    : findMissingFeature(unit, definition, context);
 }
 
 function inspectLoaded(unit: Unit, context: InspectContext): Inspected {
   const warnings: string[] = [];
-  const read = attempt(() => readDefinition(unit, context, (one) => warnings.push(one)));
-  const found = attempt(() => judge(unit, read, context));
-  return { ...(found instanceof UnitError ? flawed(found) : found), warnings };
+  const definition = catchUnitError(() =>
+    readDefinition(unit, context, (warning) => warnings.push(warning)),
+  );
+  const inspection = catchUnitError(() => checkStartable(unit, definition, context));
+  return {
+    ...(inspection instanceof UnitError ? errorToInspection(inspection) : inspection),
+    warnings,
+  };
 }
 
 function readDefinition(
@@ -118,27 +125,37 @@ function readDefinition(
 }
 
 /** An unmet condition takes precedence over an error in the unit. */
-function judge(unit: Unit, read: Definition | UnitError, context: InspectContext): Inspected {
-  const unmet = unmetCheck(unit, 'Condition', context);
-  if (unmet !== undefined) return { kind: 'skipped', reason: unmet, isUnmet: !isShipped(unit) };
-  const failed = unmetCheck(unit, 'Assert', context);
-  if (failed !== undefined) return { kind: 'failed', reason: `assertion failed: ${failed}` };
-  if (read instanceof UnitError) throw read;
-  const reason = unfit(unit, read, context);
-  return reason === undefined ? { ...read, unit } : { kind: 'skipped', reason };
+function checkStartable(
+  unit: Unit,
+  definition: Definition | UnitError,
+  context: InspectContext,
+): Inspected {
+  const unmetCondition = unmetCheck(unit, 'Condition', context);
+  if (unmetCondition !== undefined)
+    return { kind: 'skipped', reason: unmetCondition, isUnmet: !isShipped(unit) };
+  const failedAssertion = unmetCheck(unit, 'Assert', context);
+  if (failedAssertion !== undefined)
+    return { kind: 'failed', reason: `assertion failed: ${failedAssertion}` };
+  if (definition instanceof UnitError) throw definition;
+  const reason = findMissingFeature(unit, definition, context);
+  return reason === undefined ? { ...definition, unit } : { kind: 'skipped', reason };
 }
 
 /** Describes a feature that the service needs and process nodes lack, if there is one. */
-function unfit(unit: Unit, read: Definition, context: InspectContext): string | undefined {
-  if (read.kind !== 'service') return undefined;
-  const { service } = read;
+function findMissingFeature(
+  unit: Unit,
+  definition: Definition,
+  context: InspectContext,
+): string | undefined {
+  if (definition.kind !== 'service') return undefined;
+  const { service } = definition;
   // A command that is allowed to fail is run anyway, and reports its own error.
-  const container = allLines(service).find(
+  const containerCommand = startLines(service).find(
     ({ path, ignoreFailure }) => /\/(docker|rkt)$/.test(path) && !ignoreFailure,
   );
-  if (container !== undefined) {
-    const reason = `it runs ${container.path}, but process nodes have no container engine`;
-    return `${reason}; use --runtime docker${placeOf(unit, container.path)}`;
+  if (containerCommand !== undefined) {
+    const reason = `it runs ${containerCommand.path}, but process nodes have no container engine`;
+    return `${reason}; use --runtime docker${formatProgramLocation(unit, containerCommand.path)}`;
   }
   if (service.type !== 'notify' || context.isOwnServer(service.execStart[0]?.path ?? '')) {
     return undefined;
@@ -147,24 +164,24 @@ function unfit(unit: Unit, read: Definition, context: InspectContext): string | 
 }
 
 /** Returns the file and line at which the unit names the program. */
-function placeOf({ assignments }: Unit, path: string): string {
-  const found = assignments.find(
+function formatProgramLocation({ assignments }: Unit, path: string): string {
+  const assignment = assignments.find(
     ({ key, value }) => key.startsWith('Exec') && /^[@:+!]*(\S+)/.exec(value)?.[1] === path,
   );
-  return found === undefined ? '' : ` (${found.file}:${found.line})`;
+  return assignment === undefined ? '' : ` (${assignment.file}:${assignment.line})`;
 }
 
-function allLines(service: Service): readonly ExecLine[] {
+function startLines(service: Service): readonly ExecLine[] {
   return [...service.execStartPre, ...service.execStart, ...service.execStartPost];
 }
 
-function flawed({ code, message }: UnitError): Inspected {
+function errorToInspection({ code, message }: UnitError): Inspected {
   return { kind: code === 'E_UNIT_UNSUPPORTED' ? 'skipped' : 'failed', reason: message };
 }
 
-function attempt<T>(read: () => T): T | UnitError {
+function catchUnitError<T>(operation: () => T): T | UnitError {
   try {
-    return read();
+    return operation();
   } catch (error) {
     if (error instanceof UnitError) return error;
     throw error;

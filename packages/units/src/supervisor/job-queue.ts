@@ -20,22 +20,22 @@ export class Job {
   result: JobResult | undefined;
   readonly #run: JobRequest['run'];
   #isCanceled = false;
-  readonly #end: (result: JobResult | Promise<JobResult>) => void;
+  readonly #resolve: (result: JobResult | Promise<JobResult>) => void;
 
   constructor({ name, order, run }: JobRequest) {
     this.name = name;
     this.order = order;
     this.#run = run;
-    let end: (result: JobResult | Promise<JobResult>) => void = () => undefined;
+    let resolveFinished: (result: JobResult | Promise<JobResult>) => void = () => undefined;
     this.ended = new Promise<JobResult>((resolve) => {
-      end = resolve;
+      resolveFinished = resolve;
     });
-    this.#end = end;
+    this.#resolve = resolveFinished;
   }
 
   begin(): void {
     this.hasBegun = true;
-    this.#end(
+    this.#resolve(
       this.#run(() => this.#isCanceled).then((result) => {
         this.result = result;
         return result;
@@ -48,7 +48,7 @@ export class Job {
     this.#isCanceled = true;
     if (this.hasBegun) return;
     this.result = 'canceled';
-    this.#end('canceled');
+    this.#resolve('canceled');
   }
 }
 
@@ -105,27 +105,27 @@ export class JobQueue {
   }
 
   #advance(): void {
-    for (const [name, before] of this.waiting()) {
+    for (const [name, blockers] of this.waiting()) {
       const job = this.#jobs.get(name);
-      if (job === undefined || job.hasBegun || before.length > 0) continue;
+      if (job === undefined || job.hasBegun || blockers.length > 0) continue;
       job.begin();
-      const leave = (): void => {
+      const remove = (): void => {
         if (this.#jobs.get(name) !== job) return;
         this.#jobs.delete(name);
         this.#advance();
       };
-      void job.ended.then(leave, leave);
+      void job.ended.then(remove, remove);
     }
   }
 
   /** A job that has already started has no predecessors. */
   #ordering(): ReturnType<typeof orderUnits> {
-    const hasBegun = (name: string): boolean => this.#jobs.get(name)?.hasBegun === true;
+    const hasStarted = (name: string): boolean => this.#jobs.get(name)?.hasBegun === true;
     const orders = [...this.#jobs.values()].map(({ name, order }): [string, Order] => [
       name,
       {
-        After: hasBegun(name) ? [] : order.After,
-        Before: order.Before.filter((other) => !hasBegun(other)),
+        After: hasStarted(name) ? [] : order.After,
+        Before: order.Before.filter((other) => !hasStarted(other)),
       },
     ]);
     return orderUnits(new Map(orders));

@@ -15,32 +15,32 @@ type Ordering = {
 /** Ignores names outside the set. The result does not depend on the map's iteration order. */
 export function orderUnits(units: ReadonlyMap<string, Order>): Ordering {
   const names = [...units.keys()].sort();
-  const wanted = new Map(names.map((name) => [name, new Set<string>()]));
+  const predecessors = new Map(names.map((name) => [name, new Set<string>()]));
   for (const name of names) {
     for (const other of units.get(name)?.After ?? []) {
-      if (wanted.has(other) && other !== name) wanted.get(name)?.add(other);
+      if (predecessors.has(other) && other !== name) predecessors.get(name)?.add(other);
     }
     for (const other of units.get(name)?.Before ?? []) {
-      if (other !== name) wanted.get(other)?.add(name);
+      if (other !== name) predecessors.get(other)?.add(name);
     }
   }
   const dropped: string[] = [];
-  const done = new Set<string>();
-  const open = new Set<string>();
+  const visited = new Set<string>();
+  const inProgress = new Set<string>();
   const visit = (name: string): void => {
-    open.add(name);
-    const before = wanted.get(name) ?? new Set();
-    for (const other of [...before].sort()) {
-      if (open.has(other)) {
-        before.delete(other);
+    inProgress.add(name);
+    const earlierUnits = predecessors.get(name) ?? new Set();
+    for (const other of [...earlierUnits].sort()) {
+      if (inProgress.has(other)) {
+        earlierUnits.delete(other);
         dropped.push(`${name} after ${other}`);
-      } else if (!done.has(other)) visit(other);
+      } else if (!visited.has(other)) visit(other);
     }
-    open.delete(name);
-    done.add(name);
+    inProgress.delete(name);
+    visited.add(name);
   };
-  for (const name of names) if (!done.has(name)) visit(name);
-  return { predecessors: wanted, dropped };
+  for (const name of names) if (!visited.has(name)) visit(name);
+  return { predecessors, dropped };
 }
 
 /**
@@ -53,16 +53,16 @@ export function turnsOf(
 ): ReadonlyMap<string, readonly string[]> {
   const { predecessors } = orderUnits(orders);
   const seen = new Set<string>();
-  const turns = new Map<string, readonly string[]>();
+  const extraAfter = new Map<string, readonly string[]>();
   let previous: string | undefined;
   const visit = (name: string): void => {
     if (seen.has(name)) return;
     seen.add(name);
     for (const other of predecessors.get(name) ?? []) visit(other);
     if (!list.includes(name)) return;
-    if (previous !== undefined) turns.set(name, [previous]);
+    if (previous !== undefined) extraAfter.set(name, [previous]);
     previous = name;
   };
   for (const name of list) visit(name);
-  return turns;
+  return extraAfter;
 }

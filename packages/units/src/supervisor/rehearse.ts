@@ -27,26 +27,28 @@ export function rehearseBoot(
   const names = [...new Set([...wanted, ...listed].map((name) => realName(node.root, name)))];
   const plan = planStart(names, node);
   const verdicts = new Map<string, Verdict | undefined>();
-  const judge = (name: string): Verdict | undefined => {
+  const getVerdict = (name: string): Verdict | undefined => {
     if (verdicts.has(name)) return verdicts.get(name);
     // Break cycles. Units that wait for each other do not affect each other's verdict.
     verdicts.set(name, undefined);
     const after = plan.get(name)?.After ?? [];
     const verdict = judgeStart(node, name, inspectOn(node, name), {
-      resultOf: (other) => (after.includes(other) ? resultOf(judge(other)) : undefined),
+      resultOf: (other) => (after.includes(other) ? verdictToResult(getVerdict(other)) : undefined),
       isThere: (other) =>
-        plan.has(other) ? isUp(judge(other)) : inspectOn(node, other).kind === 'stand-in',
+        plan.has(other) ? isUp(getVerdict(other)) : inspectOn(node, other).kind === 'stand-in',
     });
     verdicts.set(name, verdict);
     return verdict;
   };
   return [...plan.keys()].flatMap((name): RehearsedUnit[] => {
-    const verdict = judge(name);
+    const verdict = getVerdict(name);
     if (verdict === undefined || verdict.kind === 'there') return [];
     const { warnings = [] } = inspectOn(node, name);
     if (verdict.kind === 'start') return [{ name, state: 'starts', warnings }];
     const { kind: state, reason } = verdict;
-    return [{ name, state, reason, warnings: warnings.filter((one) => !reason.includes(one)) }];
+    return [
+      { name, state, reason, warnings: warnings.filter((warning) => !reason.includes(warning)) },
+    ];
   });
 }
 
@@ -54,7 +56,7 @@ function isUp(verdict: Verdict | undefined): boolean {
   return verdict?.kind === 'start' || verdict?.kind === 'there';
 }
 
-function resultOf(verdict: Verdict | undefined): JobResult | undefined {
+function verdictToResult(verdict: Verdict | undefined): JobResult | undefined {
   if (verdict?.kind === 'skipped') return 'skipped';
   return verdict?.kind === 'failed' ? verdict.result : undefined;
 }

@@ -22,24 +22,30 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
   const plan = new Map<string, Relations>();
   const missing = new Set<string>();
   /** The units that each target pulls in. */
-  const members = new Map<string, readonly string[]>();
+  const targetMembers = new Map<string, readonly string[]>();
   const pending = [...names];
   for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
     if (plan.has(name)) continue;
-    const found = inspectOn(node, name);
-    const relations = relationsOn(node, name, found);
+    const inspection = inspectOn(node, name);
+    const relations = relationsForPlan(node, name, inspection);
     plan.set(name, relations);
-    if (found.kind === 'not-found') missing.add(name);
+    if (inspection.kind === 'not-found') missing.add(name);
     // Conditions are checked only when the unit starts, which is after its dependencies have started.
-    if (!isStartable(found) && found.kind !== 'stand-in' && !isUnmet(found)) continue;
+    if (
+      !isStartable(inspection) &&
+      inspection.kind !== 'stand-in' &&
+      !hasUnmetCondition(inspection)
+    )
+      continue;
     const linked = (['wants', 'requires'] as const).flatMap((kind) =>
       linkedUnits(node.root, name, kind),
     );
     const pulledIn = [...needs(relations), ...relations.Wants, ...linked];
-    if (name.endsWith('.target')) members.set(name, pulledIn);
+    if (name.endsWith('.target')) targetMembers.set(name, pulledIn);
     pending.push(...pulledIn);
   }
-  for (const [target, names] of members) plan.set(target, reachedAfter(plan, target, names));
+  for (const [target, names] of targetMembers)
+    plan.set(target, orderTargetAfterMembers(plan, target, names));
   // Drop missing units that are only wanted, because their absence is not an error.
   const needed = new Set([...names, ...[...plan.values()].flatMap(needs)]);
   for (const name of missing) if (!needed.has(name)) plan.delete(name);
@@ -47,25 +53,29 @@ export function planStart(names: readonly string[], node: NodeUnits): Plan {
 }
 
 /** A target is reached when its units are up, except those ordered after it. (systemd.target(5)) */
-function reachedAfter(plan: Plan, target: string, members: readonly string[]): Relations {
+function orderTargetAfterMembers(
+  plan: Plan,
+  target: string,
+  members: readonly string[],
+): Relations {
   const relations = plan.get(target) ?? noRelations;
   const earlier = members.filter((name) => plan.get(name)?.After.includes(target) !== true);
   return { ...relations, After: [...relations.After, ...earlier] };
 }
 
-export function isStartable(found: Inspected): found is Inspected & Startable {
-  return found.kind === 'service' || found.kind === 'passive';
+export function isStartable(inspection: Inspected): inspection is Inspected & Startable {
+  return inspection.kind === 'service' || inspection.kind === 'passive';
 }
 
 export function inspectOn(node: NodeUnits, name: string): Inspected {
-  return inspectUnit(name, contextOf(node));
+  return inspectUnit(name, toInspectContext(node));
 }
 
 export function findOn(node: NodeUnits, name: string): FoundUnit {
-  return findUnit(name, contextOf(node));
+  return findUnit(name, toInspectContext(node));
 }
 
-function contextOf({ root, mapping }: NodeUnits): InspectContext {
+function toInspectContext({ root, mapping }: NodeUnits): InspectContext {
   const isOwnServer = (path: string): boolean => mapping.isOwnServer(path);
   return { root, specifiers: mapping.specifiers, isOwnServer };
 }
@@ -81,44 +91,48 @@ export function needs({ Requires, BindsTo }: Relations): readonly string[] {
  */
 export function unmetNeed(
   node: NodeUnits,
-  other: string,
+  dependency: string,
   result: JobResult | undefined,
 ): { readonly kind: 'skipped' | 'failed'; readonly reason: string } | undefined {
-  const found = inspectOn(node, other);
-  if (found.kind === 'not-found') return { kind: 'failed', reason: `Unit ${other} not found.` };
-  if (isUnmet(found)) return undefined;
-  if (found.kind === 'skipped') {
-    return { kind: 'skipped', reason: `it needs ${other}, which is skipped: ${found.reason}` };
+  const inspection = inspectOn(node, dependency);
+  if (inspection.kind === 'not-found')
+    return { kind: 'failed', reason: `Unit ${dependency} not found.` };
+  if (hasUnmetCondition(inspection)) return undefined;
+  if (inspection.kind === 'skipped') {
+    return {
+      kind: 'skipped',
+      reason: `it needs ${dependency}, which is skipped: ${inspection.reason}`,
+    };
   }
-  if (found.kind === 'failed') {
-    return { kind: 'failed', reason: `it needs ${other}, which failed: ${found.reason}` };
+  if (inspection.kind === 'failed') {
+    return { kind: 'failed', reason: `it needs ${dependency}, which failed: ${inspection.reason}` };
   }
   if (result === undefined || result === 'done') return undefined;
   if (result === 'skipped') {
-    return { kind: 'skipped', reason: `it needs ${other}, which is skipped` };
+    return { kind: 'skipped', reason: `it needs ${dependency}, which is skipped` };
   }
-  return { kind: 'failed', reason: `it needs ${other}, which did not start (${result})` };
+  return { kind: 'failed', reason: `it needs ${dependency}, which did not start (${result})` };
 }
 
 /** Whether a condition in a user's unit is unmet. This does not fail the units that require it. */
-function isUnmet(found: Inspected): boolean {
-  return found.kind === 'skipped' && found.isUnmet === true;
+function hasUnmetCondition(inspection: Inspected): boolean {
+  return inspection.kind === 'skipped' && inspection.isUnmet === true;
 }
 
 /** Returns a unit's relations, with aliases resolved to the units' real names. */
 export function relationsIn({ root, mapping }: NodeUnits, unit: Unit): Relations {
   const relations = relationsOf(unit, mapping.specifiers);
-  const named = Object.entries(relations).map(([relation, names]) => [
+  const resolved = Object.entries(relations).map(([relation, names]) => [
     relation,
     names.map((name) => realName(root, name)),
   ]);
-  return Object.fromEntries(named) as Relations;
+  return Object.fromEntries(resolved) as Relations;
 }
 
-function relationsOn(node: NodeUnits, name: string, found: Inspected): Relations {
-  if (isStartable(found)) {
-    const relations = relationsIn(node, found.unit);
-    const triggers = found.kind === 'passive' ? found.file.triggers : undefined;
+function relationsForPlan(node: NodeUnits, name: string, inspection: Inspected): Relations {
+  if (isStartable(inspection)) {
+    const relations = relationsIn(node, inspection.unit);
+    const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
     if (triggers === undefined) return relations;
     return { ...relations, Before: [...relations.Before, triggers] };
   }

@@ -35,7 +35,7 @@ export type NodeOptions = {
   readonly processes?: Processes;
 };
 
-type Parts = {
+type Dependencies = {
   readonly node: NodeOptions;
   readonly units: UnitTable;
   readonly queue: JobQueue;
@@ -46,24 +46,24 @@ type Parts = {
 };
 
 export class StartTransaction {
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   #jobs: Jobs = new Map();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(dependencies: Dependencies) {
+    this.#dependencies = dependencies;
   }
 
   /**
    * Queues the units and everything that they pull in. Those in `sequential` start one after
    * another. Returns the jobs, of which units that are already up have none.
    */
-  queue(names: readonly string[], listed: readonly string[] = []): Jobs {
-    const { node, queue, units } = this.#parts;
+  queue(names: readonly string[], sequential: readonly string[] = []): Jobs {
+    const { node, queue, units } = this.#dependencies;
     const plan = planStart(names, node);
-    const turns = turnsOf(listed, plan);
+    const extraAfter = turnsOf(sequential, plan);
     const requests = [...plan].flatMap(([name, { After, Before }]): JobRequest[] => {
       if (units.isUp(name) && !queue.has(name)) return [];
-      const order = { After: [...After, ...(turns.get(name) ?? [])], Before };
+      const order = { After: [...After, ...(extraAfter.get(name) ?? [])], Before };
       return [{ name, order, run: (isCanceled) => this.#run(name, isCanceled) }];
     });
     this.#jobs = queue.add(requests);
@@ -71,10 +71,10 @@ export class StartTransaction {
   }
 
   async #run(name: string, isCanceled: () => boolean): Promise<JobResult> {
-    const { node, units } = this.#parts;
-    const found = inspectOn(node, name);
-    units.look(name, found.warnings ?? []);
-    const verdict = judgeStart(node, name, found, {
+    const { node, units } = this.#dependencies;
+    const inspection = inspectOn(node, name);
+    units.look(name, inspection.warnings ?? []);
+    const verdict = judgeStart(node, name, inspection, {
       resultOf: (other) => this.#jobs.get(other)?.result,
       isThere: (other) => units.isUp(other) || inspectOn(node, other).kind === 'stand-in',
     });
@@ -88,11 +88,11 @@ export class StartTransaction {
 
   async #start(
     name: string,
-    found: Startable,
+    startable: Startable,
     relations: Relations,
     isCanceled: () => boolean,
   ): Promise<JobResult> {
-    const { node, units, stop, onState } = this.#parts;
+    const { node, units, stop, onState } = this.#dependencies;
     for (const [other, entry] of units.started) {
       const isConflict =
         relations.Conflicts.includes(other) || entry.relations.Conflicts.includes(name);
@@ -104,39 +104,47 @@ export class StartTransaction {
     await units.started.get(name)?.running.stop();
     if (isCanceled()) return 'canceled';
     const { inside } = node.mapping;
-    const lines = found.kind === 'service' ? allLines(found.service) : [];
-    const refusal = lines.length > 0 ? await inside?.refusal(lines, name) : undefined;
-    if (refusal !== undefined) return this.#skip(name, refusal);
+    const lines = startable.kind === 'service' ? allLines(startable.service) : [];
+    const skipReason = lines.length > 0 ? await inside?.refusal(lines, name) : undefined;
+    if (skipReason !== undefined) return this.#skip(name, skipReason);
     if (isCanceled()) return 'canceled';
-    const onChange = (isNews: boolean): void => {
+    const onChange = (isSummaryChanged: boolean): void => {
       if (units.started.get(name)?.running !== running) return;
       units.tell(name);
-      if (isNews) onState(name, running.state.word, relations);
+      if (isSummaryChanged) onState(name, running.state.word, relations);
     };
     const running =
-      found.kind === 'service'
-        ? this.#createService(name, found.service, onChange)
-        : this.#createPassive(name, found.file, onChange);
+      startable.kind === 'service'
+        ? this.#createService(name, startable.service, onChange)
+        : this.#createPassive(name, startable.file, onChange);
     units.started.set(name, { running, relations });
     return running.start();
   }
 
   #createPassive(name: string, file: PassiveUnitFile, onChange: OnServiceChange): RunningUnit {
-    const { node, units, start } = this.#parts;
-    const { root, logFolder, clock, mapping } = node;
+    const { node, units, start } = this.#dependencies;
+    const { root, logFolder: logDir, clock, mapping } = node;
     const { machineId } = mapping.specifiers;
-    const journal = unitJournal(join(logFolder, `${name}.log`), clock);
+    const journal = unitJournal(join(logDir, `${name}.log`), clock);
     const { bootedAt } = units.activity;
-    const parts = { name, root, clock, bootedAt, machineId, address: mapping.address };
+    const context = { name, root, clock, bootedAt, machineId, address: mapping.address };
     const triggered = triggeredUnit(file.triggers ?? '', units, start);
-    const watch = (state: ServiceState): Watch => file.watch({ ...parts, state, triggered });
-    return new PassiveUnit({ name, triggers: file.triggers, watch, clock, journal, onChange });
+    const createWatcher = (state: ServiceState): Watch =>
+      file.watch({ ...context, state, triggered });
+    return new PassiveUnit({
+      name,
+      triggers: file.triggers,
+      watch: createWatcher,
+      clock,
+      journal,
+      onChange,
+    });
   }
 
   #createService(name: string, service: Service, onChange: OnServiceChange): RunningUnit {
-    const { units } = this.#parts;
-    const { root, logFolder, mapping, clock, logger } = this.#parts.node;
-    const logFile = join(logFolder, `${name}.log`);
+    const { units } = this.#dependencies;
+    const { root, logFolder: logDir, mapping, clock, logger } = this.#dependencies.node;
+    const logFile = join(logDir, `${name}.log`);
     const builder = new CommandBuilder({
       name,
       service,
@@ -150,7 +158,7 @@ export class StartTransaction {
       service,
       root,
       builder,
-      processes: this.#parts.node.processes ?? machineProcesses,
+      processes: this.#dependencies.node.processes ?? machineProcesses,
       startLimit: units.limitOf(name),
       clock,
       logger,
@@ -161,8 +169,8 @@ export class StartTransaction {
   }
 
   #skip(name: string, reason: string): 'skipped' {
-    this.#parts.node.logger.info('skipped unit', { unit: name, reason });
-    return this.#parts.units.refuse(name, 'skipped', reason, 'skipped');
+    this.#dependencies.node.logger.info('skipped unit', { unit: name, reason });
+    return this.#dependencies.units.refuse(name, 'skipped', reason, 'skipped');
   }
 }
 
@@ -179,8 +187,8 @@ function triggeredUnit(
     async start() {
       const { count } = units.activity.of(name);
       const result = await start(name).catch(errorMessage);
-      const { isUp, count: countNow } = units.activity.of(name);
-      if (isUp || countNow > count || result === 'canceled') return undefined;
+      const { isUp, count: newCount } = units.activity.of(name);
+      if (isUp || newCount > count || result === 'canceled') return undefined;
       const reason = units.refusalOf(name)?.reason ?? units.started.get(name)?.running.state.reason;
       return `${name} does not start: ${reason ?? result}`;
     },

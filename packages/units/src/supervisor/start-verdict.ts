@@ -18,7 +18,7 @@ export type Verdict =
     }
   | { readonly kind: 'start'; readonly found: Startable; readonly relations: Relations };
 
-export type Others = {
+export type OtherUnits = {
   /** The result of another unit's start job. Undefined if it is still running or there is none. */
   readonly resultOf: (name: string) => JobResult | undefined;
   readonly isThere: (name: string) => boolean;
@@ -28,31 +28,32 @@ export type Others = {
 export function judgeStart(
   node: NodeUnits,
   name: string,
-  found: Inspected,
-  others: Others,
+  inspection: Inspected,
+  otherUnits: OtherUnits,
 ): Verdict {
-  if (found.kind === 'stand-in') return { kind: 'there' };
-  if (found.kind === 'failed') return { kind: 'failed', reason: found.reason, result: 'failed' };
-  if (!isStartable(found)) return { kind: 'skipped', reason: found.reason };
-  const relations = relationsIn(node, found.unit);
+  if (inspection.kind === 'stand-in') return { kind: 'there' };
+  if (inspection.kind === 'failed')
+    return { kind: 'failed', reason: inspection.reason, result: 'failed' };
+  if (!isStartable(inspection)) return { kind: 'skipped', reason: inspection.reason };
+  const relations = relationsIn(node, inspection.unit);
   for (const other of needs(relations)) {
-    const unmet = unmetNeed(node, other, others.resultOf(other));
-    if (unmet !== undefined) return refused(unmet, 'dependency');
+    const unmet = unmetNeed(node, other, otherUnits.resultOf(other));
+    if (unmet !== undefined) return toRejection(unmet, 'dependency');
   }
-  const missing = relations.Requisite.find((other) => !others.isThere(other));
+  const missing = relations.Requisite.find((other) => !otherUnits.isThere(other));
   if (missing !== undefined) {
     const reason = `${missing} is not active, but Requisite= requires it`;
     return { kind: 'failed', reason, result: 'dependency' };
   }
-  const triggers = found.kind === 'passive' ? found.file.triggers : undefined;
+  const triggers = inspection.kind === 'passive' ? inspection.file.triggers : undefined;
   const unmet = triggers === undefined ? undefined : unmetNeed(node, triggers, undefined);
-  if (unmet === undefined) return { kind: 'start', found, relations };
+  if (unmet === undefined) return { kind: 'start', found: inspection, relations };
   // Skip the socket, because CoreOS has services that process nodes lack, such as sshd@.service.
   if (typeOf(name) === 'socket') return { kind: 'skipped', reason: unmet.reason };
-  return refused(unmet, 'failed');
+  return toRejection(unmet, 'failed');
 }
 
-function refused(
+function toRejection(
   { kind, reason }: { readonly kind: 'skipped' | 'failed'; readonly reason: string },
   result: 'failed' | 'dependency',
 ): Verdict {

@@ -17,17 +17,17 @@ import type { NodeOptions } from './start-transaction.js';
 import type { UnitTable } from './unit-table.js';
 
 /** The operations that are delegated to the supervisor. Its `start` and `stop` wait for completion. */
-type Supervised = Pick<UnitSetup, 'command'> & {
+type SupervisorCommands = Pick<UnitSetup, 'command'> & {
   start(name: string): Promise<unknown>;
   stop(name: string): Promise<void>;
 };
 
 export class SupervisedUnits implements UnitManager {
-  readonly #supervisor: Supervised;
+  readonly #supervisor: SupervisorCommands;
   readonly #node: NodeOptions;
   readonly #units: UnitTable;
 
-  constructor(supervisor: Supervised, node: NodeOptions, units: UnitTable) {
+  constructor(supervisor: SupervisorCommands, node: NodeOptions, units: UnitTable) {
     this.#supervisor = supervisor;
     this.#node = node;
     this.#units = units;
@@ -40,7 +40,7 @@ export class SupervisedUnits implements UnitManager {
   }
 
   enable(unit: string, options: { readonly runtime: boolean }): Promise<void> {
-    return attempt(() => {
+    return promiseTry(() => {
       checkUnitName(unit);
       const result = enableUnit(this.#node.root, unit, options);
       if (result.kind === 'skipped') throw new UnitError('E_UNIT_FILE', result.reason);
@@ -48,118 +48,119 @@ export class SupervisedUnits implements UnitManager {
   }
 
   command(command: string, unit: string): Promise<string> {
-    return attempt(() => {
-      if (/start/.test(command)) this.#mayAsk('RefuseManualStart', unit);
-      if (command === 'stop' || command === 'restart') this.#mayAsk('RefuseManualStop', unit);
+    return promiseTry(() => {
+      if (/start/.test(command)) this.#checkManualAllowed('RefuseManualStart', unit);
+      if (command === 'stop' || command === 'restart')
+        this.#checkManualAllowed('RefuseManualStop', unit);
       return this.#supervisor.command(command, unit);
     });
   }
 
   async load(unit: string, text: string): Promise<void> {
-    const place = this.#placeOf(unit);
-    mkdirSync(dirname(place), { recursive: true });
-    rmSync(place, { force: true });
-    writeFileSync(place, text);
+    const hostPath = this.#unitFilePath(unit);
+    mkdirSync(dirname(hostPath), { recursive: true });
+    rmSync(hostPath, { force: true });
+    writeFileSync(hostPath, text);
     try {
       await this.enable(unit, { runtime: true });
     } catch (error) {
-      rmSync(place);
+      rmSync(hostPath);
       throw error;
     }
     this.#units.tell(unit);
   }
 
   async unload(unit: string): Promise<void> {
-    const place = this.#placeOf(unit);
+    const hostPath = this.#unitFilePath(unit);
     await this.#supervisor.stop(unit);
     disableUnit(this.#node.root, unit, { runtime: true });
-    rmSync(place, { force: true });
+    rmSync(hostPath, { force: true });
     this.#units.forget(unit);
     this.#units.tell(unit);
   }
 
   start(unit: string): Promise<void> {
-    return attempt(() => {
+    return promiseTry(() => {
       checkUnitName(unit);
-      const found = findOn(this.#node, unit);
-      if (found.loadState !== 'loaded') {
-        throw new UnitError('E_UNIT_START', refusal(unit, found));
+      const loadInfo = findOn(this.#node, unit);
+      if (loadInfo.loadState !== 'loaded') {
+        throw new UnitError('E_UNIT_START', describeLoadFailure(unit, loadInfo));
       }
-      this.#mayAsk('RefuseManualStart', unit);
-      this.#goOn(unit, this.#supervisor.start(unit));
+      this.#checkManualAllowed('RefuseManualStart', unit);
+      this.#runInBackground(unit, this.#supervisor.start(unit));
     });
   }
 
   stop(unit: string): Promise<void> {
-    return attempt(() => {
+    return promiseTry(() => {
       checkUnitName(unit);
-      this.#mayAsk('RefuseManualStop', unit);
-      this.#goOn(unit, this.#supervisor.stop(unit));
+      this.#checkManualAllowed('RefuseManualStop', unit);
+      this.#runInBackground(unit, this.#supervisor.stop(unit));
     });
   }
 
   states(units?: readonly string[]): Promise<readonly UnitStatus[]> {
-    return attempt(() => {
+    return promiseTry(() => {
       units?.forEach(checkUnitName);
       // Cloud-configs and links may have requested an invalid name. It is listed like any other.
       return (units ?? this.#units.names()).map((unit) =>
-        this.#statusOf(realName(this.#node.root, unit)),
+        this.#getStatus(realName(this.#node.root, unit)),
       );
     });
   }
 
   onChange(listener: (unit: UnitStatus) => void): () => void {
-    const known = new Map<string, string>();
-    const tell = (name: string): void => {
-      const status = this.#statusOf(name);
-      const words = stateWords(status);
-      if (known.get(name) === words) return;
-      known.set(name, words);
+    const lastStates = new Map<string, string>();
+    const notify = (name: string): void => {
+      const status = this.#getStatus(name);
+      const states = stateWords(status);
+      if (lastStates.get(name) === states) return;
+      lastStates.set(name, states);
       listener(status);
     };
-    const end = this.#units.onChange(tell);
-    let isOver = false;
+    const unsubscribe = this.#units.onChange(notify);
+    let isUnsubscribed = false;
     queueMicrotask(() => {
-      for (const name of isOver ? [] : this.#units.names()) tell(name);
+      for (const name of isUnsubscribed ? [] : this.#units.names()) notify(name);
     });
     return () => {
-      isOver = true;
-      end();
+      isUnsubscribed = true;
+      unsubscribe();
     };
   }
 
   /** Throws if the unit may be started or stopped only as a dependency. */
-  #mayAsk(option: 'RefuseManualStart' | 'RefuseManualStop', name: string): void {
+  #checkManualAllowed(option: 'RefuseManualStart' | 'RefuseManualStop', name: string): void {
     const { unit } = findOn(this.#node, name);
     if (parseBoolean(unit?.get('Unit', option)) !== true) return;
-    const why = `unit ${name} may be requested by dependency only`;
+    const reason = `unit ${name} may be requested by dependency only`;
     throw new UnitError(
       'E_UNIT_START',
-      `Operation refused, ${why} (it is configured to refuse manual start/stop).`,
+      `Operation refused, ${reason} (it is configured to refuse manual start/stop).`,
     );
   }
 
-  #statusOf(name: string): UnitStatus {
-    const found = findOn(this.#node, name);
+  #getStatus(name: string): UnitStatus {
+    const loadInfo = findOn(this.#node, name);
     const running = this.#units.started.get(name)?.running;
-    const known: UnitStatus = {
+    const baseStatus: UnitStatus = {
       ...unknownUnit(name),
-      loadState: found.loadState,
-      reason: this.#units.refusalOf(name)?.reason ?? running?.state.reason ?? found.reason,
-      description: this.#descriptionOf(name, found),
-      fragmentPath: found.path,
+      loadState: loadInfo.loadState,
+      reason: this.#units.refusalOf(name)?.reason ?? running?.state.reason ?? loadInfo.reason,
+      description: this.#getDescription(name, loadInfo),
+      fragmentPath: loadInfo.path,
     };
     if (running === undefined) {
-      return name.endsWith('.target') && found.path === undefined
-        ? { ...known, activeState: 'active', subState: 'active' }
-        : known;
+      return name.endsWith('.target') && loadInfo.path === undefined
+        ? { ...baseStatus, activeState: 'active', subState: 'active' }
+        : baseStatus;
     }
     const { active, sub, result, since } = running.state;
     const { pidInside: mainPid, trigger } = running;
-    return { ...known, activeState: active, subState: sub, result, since, mainPid, trigger };
+    return { ...baseStatus, activeState: active, subState: sub, result, since, mainPid, trigger };
   }
 
-  #descriptionOf(name: string, { unit }: FoundUnit): string {
+  #getDescription(name: string, { unit }: FoundUnit): string {
     const text = unit?.get('Unit', 'Description') ?? name;
     try {
       return expandSpecifiers(text, { ...this.#node.mapping.specifiers, unit: name }, name);
@@ -168,13 +169,13 @@ export class SupervisedUnits implements UnitManager {
     }
   }
 
-  #placeOf(unit: string): string {
+  #unitFilePath(unit: string): string {
     checkUnitName(unit);
     return resolveBelow(this.#node.root, `/run/fleet/units/${unit}`, { followLast: false });
   }
 
   /** Nothing awaits the job, so its failure is only logged. */
-  #goOn(unit: string, job: Promise<unknown>): void {
+  #runInBackground(unit: string, job: Promise<unknown>): void {
     job.catch((error: unknown) => {
       this.#node.logger.error('job failed', { unit, reason: errorMessage(error) });
     });
@@ -182,15 +183,15 @@ export class SupervisedUnits implements UnitManager {
 }
 
 /** Uses systemctl's wording. */
-function refusal(unit: string, { loadState, reason }: FoundUnit): string {
+function describeLoadFailure(unit: string, { loadState, reason }: FoundUnit): string {
   if (loadState === 'not-found') return `Unit ${unit} not found.`;
   if (loadState === 'masked') return `Unit ${unit} is masked.`;
   return `Unit ${unit} has a bad unit file setting: ${reason ?? loadState}`;
 }
 
 /** Turns a synchronous exception into a rejection. */
-function attempt<T>(carryOut: () => T | Promise<T>): Promise<T> {
+function promiseTry<T>(operation: () => T | Promise<T>): Promise<T> {
   return new Promise((resolve) => {
-    resolve(carryOut());
+    resolve(operation());
   });
 }

@@ -26,7 +26,7 @@ export type SupervisorOptions = NodeOptions & {
 };
 
 /** How long a boot and its urgent unit wait for slow jobs. */
-const patienceMs = 10_000;
+const slowJobTimeoutMs = 10_000;
 
 export class Supervisor {
   /** The interface for the node's agents and programs, which reports everything that systemd would. */
@@ -35,7 +35,7 @@ export class Supervisor {
   readonly #units: UnitTable;
   readonly #queue: JobQueue;
   /** The number of `stopAll` and `killAll` calls in progress. No unit can start while there is one. */
-  #endings = 0;
+  #shutdownsInProgress = 0;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -64,8 +64,8 @@ export class Supervisor {
   }
 
   /** Runs a systemctl(1) command, such as a cloud-config may specify. */
-  async command(command: string, asked: string): Promise<string> {
-    const name = this.#realName(asked);
+  async command(command: string, requestedName: string): Promise<string> {
+    const name = this.#resolveAlias(requestedName);
     const isUp = this.#units.isUp(name);
     switch (command) {
       case 'start':
@@ -95,19 +95,19 @@ export class Supervisor {
 
   /** Starts a unit and its dependencies. Units that cannot run here are skipped with a reason. */
   start(name: string): Promise<JobResult> {
-    if (this.#endings > 0) return Promise.resolve('canceled');
-    const real = this.#realName(name);
-    return this.#queueStarts([real]).get(real)?.ended ?? Promise.resolve('done');
+    if (this.#shutdownsInProgress > 0) return Promise.resolve('canceled');
+    const resolvedName = this.#resolveAlias(name);
+    return this.#queueStarts([resolvedName]).get(resolvedName)?.ended ?? Promise.resolve('done');
   }
 
   /** Stops the active units that depend on this one (Requires=, BindsTo=, PartOf=), and then the unit itself. */
   stop(name: string): Promise<void> {
-    return this.#stopWith(this.#realName(name), new Set());
+    return this.#stopWithDependents(this.#resolveAlias(name), new Set());
   }
 
   /** Sends SIGKILL to all of the unit's processes. The unit stays down until it is started again. */
   async kill(name: string): Promise<void> {
-    await this.#units.started.get(this.#realName(name))?.running.kill();
+    await this.#units.started.get(this.#resolveAlias(name))?.running.kill();
   }
 
   /** Clears the unit's failed state and its start limit, like `systemctl reset-failed`. */
@@ -118,11 +118,11 @@ export class Supervisor {
 
   /** Also restarts the units that were stopped with this one. */
   async restart(name: string): Promise<JobResult> {
-    const down = new Set<string>();
-    await this.#stopWith(name, down);
-    if (this.#endings > 0) return 'canceled';
-    const jobs = this.#queueStarts([...down]);
-    await allEnded(jobs);
+    const stopped = new Set<string>();
+    await this.#stopWithDependents(name, stopped);
+    if (this.#shutdownsInProgress > 0) return 'canceled';
+    const jobs = this.#queueStarts([...stopped]);
+    await waitForJobs(jobs);
     return jobs.get(name)?.result ?? 'done';
   }
 
@@ -131,7 +131,7 @@ export class Supervisor {
    * stop in time and were killed.
    */
   stopAll(): Promise<readonly string[]> {
-    return this.#end(() => this.#stopAll());
+    return this.#shutDown(() => this.#stopAll());
   }
 
   /** The units that are currently stopping. */
@@ -145,7 +145,7 @@ export class Supervisor {
    * start limits for the next boot.
    */
   killAll(): Promise<void> {
-    return this.#end(async () => {
+    return this.#shutDown(async () => {
       await Promise.all([...this.#units.started.values()].map(({ running }) => running.kill()));
       this.#units.resetLimits();
     });
@@ -163,16 +163,16 @@ export class Supervisor {
    */
   async boot(commands: readonly UnitCommand[] = [], options: BootOptions = {}): Promise<void> {
     this.#units.activity.beginAnew();
-    this.#forgetGone();
+    this.#forgetRemovedUnits();
     const plan = planBoot(this.#options.root, commands, options);
-    const wanted = plan.wanted.map((name) => this.#realName(name));
-    const listed = plan.listed.map((name) => this.#realName(name));
-    const jobs = this.#queueStarts([...wanted, ...listed], listed);
-    if (await this.#endSoon(jobs)) return;
+    const wanted = plan.wanted.map((name) => this.#resolveAlias(name));
+    const sequential = plan.listed.map((name) => this.#resolveAlias(name));
+    const jobs = this.#queueStarts([...wanted, ...sequential], sequential);
+    if (await this.#waitBriefly(jobs)) return;
     const { urgent } = options;
     if (urgent !== undefined && this.#queue.has(urgent)) {
       await this.start(urgent);
-      await this.#endSoon(jobs);
+      await this.#waitBriefly(jobs);
     }
     for (const { name, result } of jobs.values()) {
       if (result === undefined)
@@ -183,10 +183,10 @@ export class Supervisor {
   }
 
   /** Forgets units of the previous boot whose files were under /run and are now gone. */
-  #forgetGone(): void {
+  #forgetRemovedUnits(): void {
     for (const name of [...this.#units.started.keys()]) {
-      const isGone = filesOfUnit(this.#options.root, name).length === 0;
-      if (isGone && !this.#units.isUp(name)) this.#units.forget(name);
+      const isRemoved = filesOfUnit(this.#options.root, name).length === 0;
+      if (isRemoved && !this.#units.isUp(name)) this.#units.forget(name);
     }
   }
 
@@ -198,32 +198,34 @@ export class Supervisor {
     return this.#units.states(this.#queue.waiting());
   }
 
-  #realName(name: string): string {
+  #resolveAlias(name: string): string {
     return realName(this.#options.root, name);
   }
 
-  async #end<T>(all: () => Promise<T>): Promise<T> {
-    this.#endings += 1;
+  async #shutDown<T>(stopUnits: () => Promise<T>): Promise<T> {
+    this.#shutdownsInProgress += 1;
     this.#queue.cancelAll();
     try {
-      return await all();
+      return await stopUnits();
     } finally {
-      this.#endings -= 1;
+      this.#shutdownsInProgress -= 1;
     }
   }
 
   async #stopAll(): Promise<readonly string[]> {
     const killed: string[] = [];
-    const orders = [...this.#units.started].map(([name, one]) => [name, one.relations] as const);
+    const orders = [...this.#units.started].map(
+      ([name, entry]) => [name, entry.relations] as const,
+    );
     const { predecessors } = orderUnits(new Map(orders));
     const jobs = new Map<string, Promise<void>>();
     const stop = (name: string): Promise<void> => {
-      const known = jobs.get(name);
-      if (known !== undefined) return known;
-      const later = [...this.#units.started.keys()].filter((one) =>
-        predecessors.get(one)?.has(name),
+      const existingJob = jobs.get(name);
+      if (existingJob !== undefined) return existingJob;
+      const successors = [...this.#units.started.keys()].filter((other) =>
+        predecessors.get(other)?.has(name),
       );
-      const job = Promise.all(later.map(stop)).then(async () => {
+      const job = Promise.all(successors.map(stop)).then(async () => {
         const running = this.#units.started.get(name)?.running;
         await running?.stop();
         if (running?.state.active === 'failed') killed.push(name);
@@ -236,7 +238,7 @@ export class Supervisor {
     return killed;
   }
 
-  #queueStarts(names: readonly string[], listed: readonly string[] = []): Jobs {
+  #queueStarts(names: readonly string[], sequential: readonly string[] = []): Jobs {
     const transaction = new StartTransaction({
       node: this.#options,
       units: this.#units,
@@ -245,17 +247,17 @@ export class Supervisor {
       stop: (name) => this.stop(name),
       onState: (name, state, relations) => this.#onState(name, state, relations),
     });
-    return transaction.queue(names, listed);
+    return transaction.queue(names, sequential);
   }
 
   /** Returns false if some jobs are still running after `slowJobTimeoutMs`. */
-  async #endSoon(jobs: Jobs): Promise<boolean> {
+  async #waitBriefly(jobs: Jobs): Promise<boolean> {
     let timer: Timer | undefined;
-    const late = new Promise<false>((resolve) => {
-      timer = this.#options.clock.setTimer(patienceMs, () => resolve(false));
+    const timeout = new Promise<false>((resolve) => {
+      timer = this.#options.clock.setTimer(slowJobTimeoutMs, () => resolve(false));
     });
     try {
-      return await Promise.race([allEnded(jobs).then(() => true), late]);
+      return await Promise.race([waitForJobs(jobs).then(() => true), timeout]);
     } finally {
       timer?.cancel();
     }
@@ -265,29 +267,32 @@ export class Supervisor {
     this.#options.onChange(name, state);
     if (state === 'inactive' || state === 'failed') {
       for (const other of this.#units.dependents(name, ['BindsTo'])) void this.stop(other);
-      for (const other of this.#unneededWithout(name)) void this.stop(other);
+      for (const other of this.#unitsNoLongerNeeded(name)) void this.stop(other);
     }
-    const next = { failed: relations.OnFailure, inactive: relations.OnSuccess };
+    const followUps = { failed: relations.OnFailure, inactive: relations.OnSuccess };
     if (state !== 'failed' && state !== 'inactive') return;
-    for (const other of next[state]) void this.start(other);
+    for (const other of followUps[state]) void this.start(other);
   }
 
   /** Returns the units with StopWhenUnneeded= that `name` depended on and that no other unit needs. */
-  #unneededWithout(name: string): readonly string[] {
-    const uses = ['Requires', 'Requisite', 'BindsTo', 'Wants'] as const;
+  #unitsNoLongerNeeded(name: string): readonly string[] {
+    const dependencyOptions = ['Requires', 'Requisite', 'BindsTo', 'Wants'] as const;
     const relations = this.#units.started.get(name)?.relations;
-    return [...new Set(uses.flatMap((use) => relations?.[use] ?? []))].filter((other) => {
-      if (!this.#units.isUp(other) || this.#units.dependents(other, uses).length > 0) return false;
-      const { unit } = findOn(this.#options, other);
-      return parseBoolean(unit?.get('Unit', 'StopWhenUnneeded')) === true;
-    });
+    return [...new Set(dependencyOptions.flatMap((option) => relations?.[option] ?? []))].filter(
+      (other) => {
+        if (!this.#units.isUp(other) || this.#units.dependents(other, dependencyOptions).length > 0)
+          return false;
+        const { unit } = findOn(this.#options, other);
+        return parseBoolean(unit?.get('Unit', 'StopWhenUnneeded')) === true;
+      },
+    );
   }
 
   /** `visited` collects the names of all stopped units, so that units in a dependency cycle stop only once. */
-  async #stopWith(name: string, seen: Set<string>): Promise<void> {
-    seen.add(name);
+  async #stopWithDependents(name: string, visited: Set<string>): Promise<void> {
+    visited.add(name);
     for (const other of this.#units.stoppedWith(name)) {
-      if (!seen.has(other)) await this.#stopWith(other, seen);
+      if (!visited.has(other)) await this.#stopWithDependents(other, visited);
     }
     this.#queue.cancel(name);
     await this.#units.started.get(name)?.running.stop();
@@ -302,6 +307,6 @@ export class Supervisor {
   }
 }
 
-async function allEnded(jobs: Jobs): Promise<void> {
+async function waitForJobs(jobs: Jobs): Promise<void> {
   await Promise.all([...jobs.values()].map((job) => job.ended));
 }

@@ -10,15 +10,15 @@ import { StartLimit } from '../services/restart-policy.js';
 import type { UnitState } from '../services/service-state.js';
 
 type Entry = { readonly running: RunningUnit; readonly relations: Relations };
-type Refusal = { readonly state: 'skipped' | 'failed'; readonly reason: string };
+type Rejection = { readonly state: 'skipped' | 'failed'; readonly reason: string };
 
 export class UnitTable {
   readonly started = new Map<string, Entry>();
   readonly activity: UnitActivity;
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #rejections = new Map<string, Rejection>();
   readonly #listeners = new Set<(name: string) => void>();
   readonly #warnings = new Map<string, readonly string[]>();
-  readonly #limits = new Map<string, StartLimit>();
+  readonly #startLimits = new Map<string, StartLimit>();
 
   constructor(clock: Clock) {
     this.activity = new UnitActivity(clock);
@@ -27,8 +27,8 @@ export class UnitTable {
   isUp(name: string): boolean {
     const running = this.started.get(name)?.running;
     if (running === undefined || running.isStopping) return false;
-    const { word } = running.state;
-    return word === 'active' || word === 'activating';
+    const { word: summary } = running.state;
+    return summary === 'active' || summary === 'activating';
   }
 
   /** Returns the running units that list `name` in one of `options`. */
@@ -45,19 +45,23 @@ export class UnitTable {
   /** Returns the running units that must stop when `name` is stopped. */
   stoppedWith(name: string): readonly string[] {
     const options = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'StopPropagatedFrom'] as const;
-    return this.#toldWith(name, options, 'PropagatesStopTo');
+    return this.#propagatedTo(name, options, 'PropagatesStopTo');
   }
 
   /** Returns the running units that must reload when `name` is reloaded. */
   reloadedWith(name: string): readonly string[] {
-    return this.#toldWith(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
+    return this.#propagatedTo(name, ['ReloadPropagatedFrom'], 'PropagatesReloadTo');
   }
 
   /** Returns the running units that list `name` in `options`, or that `name` lists in `forwardOption`. */
-  #toldWith(name: string, options: readonly Relation[], own: Relation): readonly string[] {
-    const named = this.started.get(name)?.relations[own] ?? [];
-    const others = named.filter((other) => this.isUp(other));
-    return [...new Set([...this.dependents(name, options), ...others])];
+  #propagatedTo(
+    name: string,
+    options: readonly Relation[],
+    forwardOption: Relation,
+  ): readonly string[] {
+    const targets = this.started.get(name)?.relations[forwardOption] ?? [];
+    const activeTargets = targets.filter((other) => this.isUp(other));
+    return [...new Set([...this.dependents(name, options), ...activeTargets])];
   }
 
   /** Returns the sockets of the active socket units that trigger this service. */
@@ -68,8 +72,13 @@ export class UnitTable {
   }
 
   /** Records that the unit cannot start, and returns `result` as the result of its job. */
-  refuse<T extends JobResult>(name: string, state: Refusal['state'], reason: string, result: T): T {
-    this.#refusals.set(name, { state, reason });
+  refuse<T extends JobResult>(
+    name: string,
+    state: Rejection['state'],
+    reason: string,
+    result: T,
+  ): T {
+    this.#rejections.set(name, { state, reason });
     return result;
   }
 
@@ -78,25 +87,25 @@ export class UnitTable {
    * ignored settings.
    */
   look(name: string, warnings: readonly string[]): void {
-    this.#refusals.delete(name);
+    this.#rejections.delete(name);
     this.#warnings.set(name, warnings);
   }
 
-  refusalOf(name: string): Refusal | undefined {
-    return this.#refusals.get(name);
+  refusalOf(name: string): Rejection | undefined {
+    return this.#rejections.get(name);
   }
 
   /** The names of all units that were started or rejected. */
   names(): readonly string[] {
-    return [...new Set([...this.started.keys(), ...this.#refusals.keys()])].sort();
+    return [...new Set([...this.started.keys(), ...this.#rejections.keys()])].sort();
   }
 
   /** Call this once the unit is down and its files are gone. */
   forget(name: string): void {
     this.started.delete(name);
-    this.#refusals.delete(name);
+    this.#rejections.delete(name);
     this.#warnings.delete(name);
-    this.#limits.delete(name);
+    this.#startLimits.delete(name);
   }
 
   /** Calls `listener` with the name of each unit whose state may have changed. */
@@ -112,42 +121,42 @@ export class UnitTable {
   }
 
   limitOf(name: string): StartLimit {
-    const limit = this.#limits.get(name) ?? new StartLimit();
-    this.#limits.set(name, limit);
+    const limit = this.#startLimits.get(name) ?? new StartLimit();
+    this.#startLimits.set(name, limit);
     return limit;
   }
 
   /** Resets the start limit of one unit, or of all. */
   resetLimits(name?: string): void {
-    if (name === undefined) this.#limits.clear();
-    else this.#limits.delete(name);
+    if (name === undefined) this.#startLimits.clear();
+    else this.#startLimits.delete(name);
   }
 
   /** `waiting` maps each queued unit to the units that it waits for. */
   states(waiting: ReadonlyMap<string, readonly string[]>): readonly UnitState[] {
     const states = new Map<string, UnitState>();
     for (const [name, { running }] of this.started) {
-      const { word, detail, reason } = running.state;
-      states.set(name, { name, state: word, detail, reason, pid: running.pid });
+      const { word: summary, detail, reason } = running.state;
+      states.set(name, { name, state: summary, detail, reason, pid: running.pid });
     }
-    for (const [name, refusal] of this.#refusals) {
-      states.set(name, { name, ...refusal, pid: undefined });
+    for (const [name, rejection] of this.#rejections) {
+      states.set(name, { name, ...rejection, pid: undefined });
     }
-    for (const [name, before] of waiting) {
-      const reason = `waiting for ${before.join(' ')}`;
+    for (const [name, blockers] of waiting) {
+      const reason = `waiting for ${blockers.join(' ')}`;
       states.set(name, { name, state: 'inactive', reason, pid: undefined });
     }
     return [...states.values()].map((state) => {
       // Omit a warning that is already part of the failure reason.
       const warnings = (this.#warnings.get(state.name) ?? []).filter(
-        (one) => state.reason?.includes(one) !== true,
+        (warning) => state.reason?.includes(warning) !== true,
       );
       return warnings.length === 0 ? state : { ...state, warnings };
     });
   }
 }
 
-const none: Activity = { isUp: false, count: 0, begunAt: undefined, endedAt: undefined };
+const noActivity: Activity = { isUp: false, count: 0, begunAt: undefined, endedAt: undefined };
 
 /** Tracks when units last started and stopped. */
 class UnitActivity {
@@ -171,14 +180,14 @@ class UnitActivity {
   }
 
   note(name: string, isUp: boolean): void {
-    const known = this.of(name);
-    if (known.isUp === isUp) return;
+    const previous = this.of(name);
+    if (previous.isUp === isUp) return;
     const now = this.#clock.now();
-    const change = isUp ? { count: known.count + 1, begunAt: now } : { endedAt: now };
-    this.#units.set(name, { ...known, isUp, ...change });
+    const change = isUp ? { count: previous.count + 1, begunAt: now } : { endedAt: now };
+    this.#units.set(name, { ...previous, isUp, ...change });
   }
 
   of(name: string): Activity {
-    return this.#units.get(name) ?? none;
+    return this.#units.get(name) ?? noActivity;
   }
 }

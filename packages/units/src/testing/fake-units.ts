@@ -11,35 +11,35 @@ export class FakeUnits implements UnitManager {
   /** The contents of the unit files, by unit name. */
   readonly files = new Map<string, string>();
   /** The contents as of the last `daemonReload`. */
-  readonly #known = new Map<string, string>();
+  readonly #loadedTexts = new Map<string, string>();
   readonly #units = new Map<string, UnitStatus>();
   readonly #listeners = new Set<(unit: UnitStatus) => void>();
-  #pid = 1000;
+  #nextPid = 1000;
 
   /** Simulates a spontaneous change of a unit, such as its program exiting. */
   set(unit: string, change: Partial<UnitStatus>): void {
-    const before = stateWords(this.#statusOf(unit));
-    const status = { ...this.#statusOf(unit), ...change };
+    const previousStates = stateWords(this.#getStatus(unit));
+    const status = { ...this.#getStatus(unit), ...change };
     this.#units.set(unit, status);
-    if (stateWords(status) === before) return;
+    if (stateWords(status) === previousStates) return;
     for (const listener of [...this.#listeners]) listener(status);
   }
 
   /** Returns the text that the unit would run with if it were started now. */
   textOf(unit: string): string | undefined {
-    return this.#known.get(unit);
+    return this.#loadedTexts.get(unit);
   }
 
   daemonReload(): Promise<void> {
     this.calls.push('daemon-reload');
-    for (const unit of [...this.#known.keys()]) {
+    for (const unit of [...this.#loadedTexts.keys()]) {
       if (this.files.has(unit)) continue;
-      this.#known.delete(unit);
+      this.#loadedTexts.delete(unit);
       this.set(unit, { loadState: 'not-found', fragmentPath: undefined });
     }
     for (const [unit, text] of this.files) {
-      if (this.#known.get(unit) === text) continue;
-      this.#known.set(unit, text);
+      if (this.#loadedTexts.get(unit) === text) continue;
+      this.#loadedTexts.set(unit, text);
       this.set(unit, { loadState: 'loaded', fragmentPath: `/run/fleet/units/${unit}` });
     }
     return Promise.resolve();
@@ -52,7 +52,7 @@ export class FakeUnits implements UnitManager {
   async command(command: string, unit: string): Promise<string> {
     if (command === 'stop' || command === 'reset-failed') await this.stop(unit);
     else await this.start(unit);
-    return this.#statusOf(unit).activeState === 'failed' ? 'failed' : 'done';
+    return this.#getStatus(unit).activeState === 'failed' ? 'failed' : 'done';
   }
 
   load(unit: string, text: string): Promise<void> {
@@ -62,29 +62,29 @@ export class FakeUnits implements UnitManager {
   unload(unit: string): Promise<void> {
     return this.#call('unload', unit, () => {
       this.files.delete(unit);
-      this.#down(unit);
+      this.#markStopped(unit);
     });
   }
 
   start(unit: string): Promise<void> {
     return this.#call('start', unit, () => {
-      if (!this.#known.has(unit)) {
+      if (!this.#loadedTexts.has(unit)) {
         throw new UnitError('E_UNIT_START', `Unit ${unit} not found.`);
       }
-      if (this.#statusOf(unit).activeState === 'active') return;
-      const mainPid = this.#pid++;
+      if (this.#getStatus(unit).activeState === 'active') return;
+      const mainPid = this.#nextPid++;
       this.set(unit, { activeState: 'active', subState: 'running', result: 'success', mainPid });
     });
   }
 
   stop(unit: string): Promise<void> {
-    return this.#call('stop', unit, () => this.#down(unit));
+    return this.#call('stop', unit, () => this.#markStopped(unit));
   }
 
   states(units: readonly string[] = [...this.#units.keys()]): Promise<readonly UnitStatus[]> {
     return new Promise((resolve) => {
       units.forEach(checkUnitName);
-      resolve(units.map((unit) => this.#statusOf(unit)));
+      resolve(units.map((unit) => this.#getStatus(unit)));
     });
   }
 
@@ -98,21 +98,21 @@ export class FakeUnits implements UnitManager {
     return () => void this.#listeners.delete(listener);
   }
 
-  #call(verb: string, unit: string, carryOut: () => void): Promise<void> {
+  #call(verb: string, unit: string, operation: () => void): Promise<void> {
     return new Promise((resolve) => {
       checkUnitName(unit);
       this.calls.push(`${verb} ${unit}`);
-      carryOut();
+      operation();
       resolve();
     });
   }
 
-  #statusOf(unit: string): UnitStatus {
+  #getStatus(unit: string): UnitStatus {
     return this.#units.get(unit) ?? unknownUnit(unit);
   }
 
-  #down(unit: string): void {
-    if (this.#statusOf(unit).activeState === 'inactive') return;
+  #markStopped(unit: string): void {
+    if (this.#getStatus(unit).activeState === 'inactive') return;
     this.set(unit, { activeState: 'inactive', subState: 'dead', mainPid: undefined });
   }
 }

@@ -10,7 +10,7 @@ export type ManagerRule = {
   readonly check: (units: UnitManager) => Promise<void>;
 };
 
-const limitMs = 20_000;
+const timeoutMs = 20_000;
 const unit = 'corral-rule.service';
 const text = '[Unit]\nDescription=Sleeps\n\n[Service]\nExecStart=/bin/sleep 1000\n';
 
@@ -21,13 +21,13 @@ export const managerRules: readonly ManagerRule[] = [
       await units.load(unit, text);
       await units.daemonReload();
       await units.start(unit);
-      const running = await reaches(units, 'loaded active running');
+      const running = await waitForState(units, 'loaded active running');
       await units.unload(unit);
       await units.daemonReload();
 
       assert.equal(running.result, 'success');
       assert.ok((running.mainPid ?? 0) > 0, 'the unit has a main process');
-      await reaches(units, 'not-found inactive dead');
+      await waitForState(units, 'not-found inactive dead');
     },
   },
   {
@@ -36,11 +36,11 @@ export const managerRules: readonly ManagerRule[] = [
       await units.load(unit, text);
       await units.daemonReload();
       await units.start(unit);
-      await reaches(units, 'loaded active running');
+      await waitForState(units, 'loaded active running');
 
       await units.stop(unit);
 
-      const stopped = await reaches(units, 'loaded inactive dead');
+      const stopped = await waitForState(units, 'loaded inactive dead');
       assert.equal(stopped.mainPid, undefined);
       await units.unload(unit);
       await units.daemonReload();
@@ -51,27 +51,27 @@ export const managerRules: readonly ManagerRule[] = [
     async check(units) {
       await units.load(unit, text);
       await units.daemonReload();
-      const told: string[] = [];
-      const isTold = (state: string): Promise<true> =>
-        poll(() => (told.at(-1) === state ? true : undefined), {
+      const notifications: string[] = [];
+      const waitForNotification = (state: string): Promise<true> =>
+        poll(() => (notifications.at(-1) === state ? true : undefined), {
           clock: systemClock,
           what: `a notification of "${state}"`,
-          timeoutMs: limitMs,
+          timeoutMs,
         });
-      const end = units.onChange((one) => {
-        if (one.name === unit) told.push(stateWords(one));
+      const unsubscribe = units.onChange((status) => {
+        if (status.name === unit) notifications.push(stateWords(status));
       });
 
       await units.start(unit);
-      await isTold('loaded active running');
+      await waitForNotification('loaded active running');
       await units.stop(unit);
-      await isTold('loaded inactive dead');
-      end();
-      const count = told.length;
+      await waitForNotification('loaded inactive dead');
+      unsubscribe();
+      const count = notifications.length;
       await units.unload(unit);
       await units.daemonReload();
 
-      assert.equal(told.length, count);
+      assert.equal(notifications.length, count);
     },
   },
   {
@@ -80,7 +80,7 @@ export const managerRules: readonly ManagerRule[] = [
       await assert.rejects(units.start(unit), { code: 'E_UNIT_START' });
       await units.stop(unit);
       await units.unload(unit);
-      await reaches(units, 'not-found inactive dead');
+      await waitForState(units, 'not-found inactive dead');
     },
   },
   {
@@ -98,8 +98,8 @@ export const managerRules: readonly ManagerRule[] = [
 ];
 
 /** Waits until the unit is in `state`, and returns its status. */
-function reaches(units: UnitManager, state: string): Promise<UnitStatus> {
+function waitForState(units: UnitManager, state: string): Promise<UnitStatus> {
   const attempt = async (): Promise<UnitStatus | undefined> =>
-    (await units.states([unit])).find((one) => stateWords(one) === state);
-  return poll(attempt, { clock: systemClock, what: `"${state}"`, timeoutMs: limitMs });
+    (await units.states([unit])).find((status) => stateWords(status) === state);
+  return poll(attempt, { clock: systemClock, what: `"${state}"`, timeoutMs });
 }

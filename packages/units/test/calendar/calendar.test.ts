@@ -5,7 +5,7 @@ import { parseCalendar } from '../../src/calendar/calendar.js';
 import { nextElapse } from '../../src/calendar/next-elapse.js';
 
 /** Returns the next three matching times in UTC, formatted as "2026-12-20 13:54:10, …". */
-function nextThree(text: string, base: number, zone = 'UTC'): string {
+function nextThreeTimes(text: string, base: number, zone = 'UTC'): string {
   const calendar = parseCalendar(text)!;
   const times: string[] = [];
   let next = nextElapse(calendar, base, zone);
@@ -48,7 +48,7 @@ describe('nextElapse', () => {
     ['26-1-1', ''],
     ['*-2-30', ''],
   ])('computes the next times of %s', (text, times) => {
-    expect(nextThree(text, now)).toBe(times);
+    expect(nextThreeTimes(text, now)).toBe(times);
   });
 
   it.each([
@@ -72,8 +72,8 @@ describe('nextElapse', () => {
   ])(
     'computes the next times of %s after %s across a clock change in Berlin',
     (text, base, times) => {
-      expect(nextThree(text, Date.parse(base), 'Europe/Berlin')).toBe(times);
-      expect(nextThree(`${text} Europe/Berlin`, Date.parse(base))).toBe(times);
+      expect(nextThreeTimes(text, Date.parse(base), 'Europe/Berlin')).toBe(times);
+      expect(nextThreeTimes(`${text} Europe/Berlin`, Date.parse(base))).toBe(times);
     },
   );
 
@@ -83,10 +83,10 @@ describe('nextElapse', () => {
         .tuple(fc.integer({ min: 0, max: to }), fc.integer({ min: 0, max: to }), fc.integer())
         .map(([a, b, step]) => {
           const [first, last] = [Math.min(a, b), Math.max(a, b)];
-          const every = 1 + (Math.abs(step) % 7);
+          const stepSize = 1 + (Math.abs(step) % 7);
           const values = new Set<number>();
-          for (let value = first; value <= last; value += every) values.add(value);
-          return { text: `${first}..${last}/${every}`, values };
+          for (let value = first; value <= last; value += stepSize) values.add(value);
+          return { text: `${first}..${last}/${stepSize}`, values };
         });
     const names = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
     const weekdays = fc.subarray([0, 1, 2, 3, 4, 5, 6], { minLength: 1 });
@@ -95,12 +95,12 @@ describe('nextElapse', () => {
     fc.assert(
       fc.property(weekdays, range(23), range(59), time, (days, hours, minutes, seconds) => {
         const text = `${days.map((day) => names[day]).join(',')} ${hours.text}:${minutes.text}`;
-        const fits = (date: Date): boolean =>
+        const matches = (date: Date): boolean =>
           days.includes(date.getUTCDay()) &&
           hours.values.has(date.getUTCHours()) &&
           minutes.values.has(date.getUTCMinutes());
         let expected = (Math.floor(seconds / 60) + 1) * 60_000;
-        while (!fits(new Date(expected))) expected += 60_000;
+        while (!matches(new Date(expected))) expected += 60_000;
 
         expect(nextElapse(parseCalendar(text)!, seconds * 1000, 'UTC')).toBe(expected);
       }),

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
 
-function world(condition: string) {
+function nodeWithCondition(condition: string) {
   return fakeNode({ 'a.service': `[Unit]\n${condition}\n[Service]\nExecStart=/a\n` });
 }
 const start = { command: 'start', unit: 'a.service' };
 
 it("meets ConditionFirstBoot= only on a node's first boot", async () => {
-  await using node = world('ConditionFirstBoot=yes');
+  await using node = nodeWithCondition('ConditionFirstBoot=yes');
   node.unit('b.service', '[Unit]\nConditionFirstBoot=!yes\n[Service]\nExecStart=/b\n');
   const boot = () => node.supervisor.boot([start, { command: 'start', unit: 'b.service' }]);
 
@@ -29,7 +29,7 @@ it("meets ConditionFirstBoot= only on a node's first boot", async () => {
 });
 
 it('does not count a boot as the first if the node has data from before the boot marker existed', async () => {
-  await using node = world('ConditionFirstBoot=yes');
+  await using node = nodeWithCondition('ConditionFirstBoot=yes');
   node.put('var/lib/etcd2/member/wal/0.wal', '');
 
   await node.supervisor.boot([start]);
@@ -72,20 +72,20 @@ it.each([
   ['Capability=CAP_CHOWN', true],
   ['Capability=CAP_SYS_ADMIN', false],
   ['MemoryPressure=100%', true],
-])('evaluates Condition%s to %s', async (condition, holds) => {
-  await using node = world(`Condition${condition}`);
+])('evaluates Condition%s to %s', async (condition, isMet) => {
+  await using node = nodeWithCondition(`Condition${condition}`);
   node.put('srv/data/a1.db', '');
   node.put('srv/data/.hidden', '');
   node.put('etc/os-release', 'ID=coreos\nVERSION_ID="1068.10.0"\n');
   symlinkSync('data', join(node.path, 'srv/link'));
 
-  expect(await node.supervisor.start('a.service')).toBe(holds ? 'done' : 'skipped');
+  expect(await node.supervisor.start('a.service')).toBe(isMet ? 'done' : 'skipped');
 });
 
 it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCredential=x'])(
   'skips a unit with %s, which only systemd can check',
   async (line) => {
-    await using node = world(line);
+    await using node = nodeWithCondition(line);
 
     expect(await node.supervisor.start('a.service')).toBe('skipped');
     expect(node.reasonOf('a.service')).toMatch(/cannot be checked on a process node/);
@@ -94,8 +94,8 @@ it.each(['ConditionNeedsUpdate=/etc', 'ConditionNeedsUpdate=!/etc', 'AssertCrede
 
 it.each(['ConditionPathExists=|/none', 'ConditionCredential=|x'])(
   'starts a unit if one "|" condition is met, despite %s',
-  async (other) => {
-    await using node = world(`${other}\nConditionUser=|root`);
+  async (otherCondition) => {
+    await using node = nodeWithCondition(`${otherCondition}\nConditionUser=|root`);
 
     expect(await node.supervisor.start('a.service')).toBe('done');
   },

@@ -12,33 +12,33 @@ import type { UnitManager } from '../../src/manager/unit-manager.js';
 import { nodeRoot, until } from '../node-root.js';
 
 /** The socket's path exceeds the length limit for Unix sockets, as it can in a long home directory. */
-async function served(units?: UnitManager) {
+async function serveTestNode(units?: UnitManager) {
   const node = nodeRoot();
   const socket = join(node.path, 'long'.repeat(30), 'units', 'socket');
   const server = await serveControl(
     units === undefined ? node.control : { ...node.control, units },
     socket,
   );
-  const remove = node[Symbol.asyncDispose].bind(node);
+  const disposeNode = node[Symbol.asyncDispose].bind(node);
   return Object.assign(node, {
     socket,
     control: openControl(socket),
     async [Symbol.asyncDispose]() {
       await server.close();
-      await remove();
+      await disposeNode();
     },
   });
 }
 
 describe('control socket', () => {
   it.each(managerRules)('$name', async ({ check }) => {
-    await using node = await served();
+    await using node = await serveTestNode();
 
     await check(unitsOfThisNode({ CORRAL_UNITS: node.socket }));
   });
 
   it('reboots and turns off the node', async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
 
     await node.control.power.reboot();
     await node.control.power.turnOff();
@@ -47,30 +47,30 @@ describe('control socket', () => {
   });
 
   it('keeps the socket in a directory that only its owner can access', async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
 
     expect(statSync(dirname(node.socket)).mode & 0o777).toBe(0o700);
   });
 
   it('sends only the latest state of each unit to a slow reader', async () => {
     const units = new FakeUnits();
-    await using node = await served(units);
-    const heard: string[] = [];
-    const end = node.control.units.onChange(({ subState }) => heard.push(subState));
+    await using node = await serveTestNode(units);
+    const received: string[] = [];
+    const unsubscribe = node.control.units.onChange(({ subState }) => received.push(subState));
     units.set('a.service', { subState: 'first' });
-    await until('the first state', () => heard.includes('first'));
+    await until('the first state', () => received.includes('first'));
 
     // All changes happen in one event-loop iteration, so the client cannot read in between.
     for (let i = 0; i < 20_000; i += 1) units.set('a.service', { subState: `state ${i}` });
     units.set('a.service', { subState: 'last' });
-    await until('the last state', () => heard.includes('last'));
-    end();
+    await until('the last state', () => received.includes('last'));
+    unsubscribe();
 
-    expect(heard.length).toBeLessThan(10_000);
+    expect(received.length).toBeLessThan(10_000);
   });
 
   it('reports that the supervisor is unreachable', async () => {
-    const node = await served();
+    const node = await serveTestNode();
     const { units } = node.control;
     await node[Symbol.asyncDispose]();
 
@@ -82,21 +82,21 @@ describe('control socket', () => {
   });
 
   it('rejects a pending call when the node goes down', async () => {
-    let isAsked = false;
+    let wasCalled = false;
     const units = Object.assign(new FakeUnits(), {
       command: () => {
-        isAsked = true;
+        wasCalled = true;
         return new Promise<string>(() => undefined);
       },
     });
-    const node = await served(units);
+    const node = await serveTestNode(units);
 
     const start = node.control.units.command('start', 'a.service');
-    const lost = expect(start).rejects.toMatchObject({ code: 'E_UNIT_MANAGER' });
-    await until('the request', () => isAsked);
+    const rejection = expect(start).rejects.toMatchObject({ code: 'E_UNIT_MANAGER' });
+    await until('the request', () => wasCalled);
     await node[Symbol.asyncDispose]();
 
-    await lost;
+    await rejection;
   });
 
   it.each([
@@ -120,8 +120,8 @@ describe('control socket', () => {
       { unit: '../a.service', from: 0 },
       'is not a valid unit name',
     ],
-  ])('rejects a request with %s', async (_what, method, params, message) => {
-    await using node = await served();
+  ])('rejects a request with %s', async (_label, method, params, message) => {
+    await using node = await serveTestNode();
 
     const call = sendCall(node.socket, () => ({ method, params }), { form: callForm(method) });
     await expect(call).rejects.toThrow(message);
@@ -137,44 +137,44 @@ describe('control socket', () => {
       ['b.service'],
       { error: { code: 'E_UNIT_START', message: 'Unit b.service not found.' } },
     ],
-  ])('keeps the wire format for other versions: %s %j returns %j', async (call, words, answer) => {
-    await using node = await served();
+  ])('keeps the wire format for other versions: %s %j returns %j', async (call, args, expected) => {
+    await using node = await serveTestNode();
     node.unit('a.service', '[Service]\nExecStart=/a\n');
     const form: CallForm = {
       ...callForm(),
-      writeCall: () => ({ call, words }),
+      writeCall: () => ({ call, words: args }),
       readLine: (json) => ({ kind: 'result', result: json }),
     };
 
-    const told = sendCall(node.socket, () => ({ method: call, params: {} }), { form });
-    expect(await told).toEqual(answer);
+    const response = sendCall(node.socket, () => ({ method: call, params: {} }), { form });
+    expect(await response).toEqual(expected);
   });
 });
 
 describe('unit files over the control socket', () => {
   const text = '[Service]\nExecStart=/a\n[Install]\nWantedBy=multi-user.target\n';
-  const wants = '/systemd/system/multi-user.target.wants/a.service';
+  const wantsLink = '/systemd/system/multi-user.target.wants/a.service';
   const source = '/etc/systemd/system/a.service';
 
   it('enables and disables a unit, reporting each link once', async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
     const { files } = node.control;
     node.unit('a.service', text);
-    const lasting = { runtime: false };
+    const persistence = { runtime: false };
 
     expect(await files.stateOf('a.service')).toBe('disabled');
-    expect(await files.enable('a.service', lasting)).toEqual([
-      { link: `/etc${wants}`, target: source },
+    expect(await files.enable('a.service', persistence)).toEqual([
+      { link: `/etc${wantsLink}`, target: source },
     ]);
-    expect(await files.enable('a.service', lasting)).toEqual([]);
+    expect(await files.enable('a.service', persistence)).toEqual([]);
     expect(await files.stateOf('a.service')).toBe('enabled');
-    expect(await files.disable('a.service', lasting)).toEqual([{ link: `/etc${wants}` }]);
+    expect(await files.disable('a.service', persistence)).toEqual([{ link: `/etc${wantsLink}` }]);
     expect(await files.enable('a.service', { runtime: true })).toHaveLength(1);
     expect(await files.stateOf('a.service')).toBe('enabled-runtime');
   });
 
   it('masks a unit only if that overwrites no file', async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
     const { files } = node.control;
     node.unit('a.service', text);
     const link = '/etc/systemd/system/b.service';
@@ -197,7 +197,7 @@ describe('unit files over the control socket', () => {
   });
 
   it("returns a unit's text with its drop-ins", async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
     node.unit('a@.service', text);
     node.put('run/systemd/system/a@1.service.d/10.conf', '[Service]\nNice=1\n');
 
@@ -211,12 +211,12 @@ describe('unit files over the control socket', () => {
 
 describe('logs over the control socket', () => {
   it('reads from an offset, from the end, and from the start if the log was truncated', async () => {
-    await using node = await served();
+    await using node = await serveTestNode();
     node.put('logs/a.service.log', 'one\ntwo\n');
     const { logs } = node.control;
     const read = async (from: number) => {
-      const part = await logs.read('a.service', from);
-      return [part.from, Buffer.from(part.bytes, 'base64').toString(), part.size];
+      const chunk = await logs.read('a.service', from);
+      return [chunk.from, Buffer.from(chunk.bytes, 'base64').toString(), chunk.size];
     };
 
     expect(await logs.names()).toEqual(['a.service']);

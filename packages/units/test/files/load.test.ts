@@ -6,7 +6,7 @@ import { loadUnit } from '../../src/files/load.js';
 import { resolveBelow } from '../../src/files/rooted.js';
 import { nodeRoot } from '../node-root.js';
 
-function valueOf(root: string, name: string, key: string): readonly string[] | string {
+function loadValues(root: string, name: string, key: string): readonly string[] | string {
   const loaded = loadUnit(root, name);
   return loaded.kind === 'loaded' ? loaded.unit.names('Service', key) : loaded.kind;
 }
@@ -17,10 +17,10 @@ describe('loadUnit', () => {
     node.put('usr/lib/systemd/system/a.service', '[Service]\nx=usr\n');
     node.put('run/systemd/system/a.service', '[Service]\nx=run\n');
 
-    const before = valueOf(node.path, 'a.service', 'x');
+    const before = loadValues(node.path, 'a.service', 'x');
     node.put('etc/systemd/system/a.service', '[Service]\nx=etc\n');
 
-    expect([before, valueOf(node.path, 'a.service', 'x')]).toEqual([['run'], ['etc']]);
+    expect([before, loadValues(node.path, 'a.service', 'x')]).toEqual([['run'], ['etc']]);
   });
 
   it('merges drop-ins from all directories by file name, preferring the earlier directory for equal names', async () => {
@@ -32,7 +32,7 @@ describe('loadUnit', () => {
     node.put('etc/systemd/system/a.service.d/10.conf', '[Service]\nx=10\n');
     node.put('etc/systemd/system/a.service.d/40.txt', '[Service]\nx=no\n');
 
-    expect(valueOf(node.path, 'a.service', 'x')).toEqual(['0', '10', '20run', '30etc']);
+    expect(loadValues(node.path, 'a.service', 'x')).toEqual(['0', '10', '20run', '30etc']);
   });
 
   it('loads an instance from its template, with the drop-ins of both', async () => {
@@ -41,7 +41,7 @@ describe('loadUnit', () => {
     node.unit('a@.service.d/1.conf', '[Service]\nx=d\n');
     node.unit('a@1.service.d/2.conf', '[Service]\nx=i\n');
 
-    expect(valueOf(node.path, 'a@1.service', 'x')).toEqual(['t', 'd', 'i']);
+    expect(loadValues(node.path, 'a@1.service', 'x')).toEqual(['t', 'd', 'i']);
   });
 
   it('treats a link to /dev/null or an empty file as a mask', async () => {
@@ -49,10 +49,10 @@ describe('loadUnit', () => {
     node.unit('a.service', '');
     symlinkSync('/dev/null', join(node.path, 'etc/systemd/system/b.service'));
 
-    expect([valueOf(node.path, 'a.service', 'x'), valueOf(node.path, 'b.service', 'x')]).toEqual([
-      'masked',
-      'masked',
-    ]);
+    expect([
+      loadValues(node.path, 'a.service', 'x'),
+      loadValues(node.path, 'b.service', 'x'),
+    ]).toEqual(['masked', 'masked']);
   });
 
   it.each(['../../../secret.service', '..', '', 'a/b.service'])(
@@ -75,8 +75,8 @@ describe('loadUnit', () => {
     link('alias.service', '/usr/lib/systemd/system/a.service');
     link('out.service', '/etc/hostname');
 
-    expect(valueOf(node.path, 'alias.service', 'x')).toEqual(['1']);
-    expect(valueOf(node.path, 'out.service', 'x')).toBe('not-found');
+    expect(loadValues(node.path, 'alias.service', 'x')).toEqual(['1']);
+    expect(loadValues(node.path, 'out.service', 'x')).toBe('not-found');
   });
 });
 
@@ -88,13 +88,13 @@ describe('resolving a path inside a root', () => {
     ['/abs/x', '/etc/x'],
     ['/abs', '/etc'],
     ['/far/x', '/x'],
-  ])('resolves %s to %s', async (path, wanted) => {
+  ])('resolves %s to %s', async (path, expected) => {
     await using node = nodeRoot();
     symlinkSync('../../..', join(node.path, 'up'));
     symlinkSync('/etc', join(node.path, 'abs'));
     symlinkSync('/../../', join(node.path, 'far'));
 
-    expect(resolveBelow(node.path, path)).toBe(join(node.path, wanted));
+    expect(resolveBelow(node.path, path)).toBe(join(node.path, expected));
   });
 
   it('does not follow a final link when followLast is false', async () => {
@@ -135,27 +135,27 @@ describe('enableUnit', () => {
 
     const result = enableUnit(node.path, 'a.service', { runtime: true });
 
-    const folder = '/run/systemd/system';
+    const dir = '/run/systemd/system';
     const target = '/etc/systemd/system/a.service';
     expect(result).toEqual({
       kind: 'enabled',
       links: [
-        `${folder}/x.target.wants/a.service`,
-        `${folder}/y.target.wants/a.service`,
-        `${folder}/b.service`,
-        `${folder}/x.target.requires/c.service`,
+        `${dir}/x.target.wants/a.service`,
+        `${dir}/y.target.wants/a.service`,
+        `${dir}/b.service`,
+        `${dir}/x.target.requires/c.service`,
       ],
       made: [
-        { link: `${folder}/x.target.wants/a.service`, target },
-        { link: `${folder}/y.target.wants/a.service`, target },
-        { link: `${folder}/b.service`, target },
+        { link: `${dir}/x.target.wants/a.service`, target },
+        { link: `${dir}/y.target.wants/a.service`, target },
+        { link: `${dir}/b.service`, target },
         {
-          link: `${folder}/x.target.requires/c.service`,
+          link: `${dir}/x.target.requires/c.service`,
           target: '/usr/lib/systemd/system/c.service',
         },
       ],
     });
-    expect(readlinkSync(join(node.path, folder, 'x.target.requires/c.service'))).toBe(
+    expect(readlinkSync(join(node.path, dir, 'x.target.requires/c.service'))).toBe(
       '/usr/lib/systemd/system/c.service',
     );
   });

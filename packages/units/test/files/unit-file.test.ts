@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Unit, parseBoolean, parseTimeSpan, parseUnitFile } from '../../src/files/unit-file.js';
 
-function pairs(text: string): string[] {
+function formatAssignments(text: string): string[] {
   return parseUnitFile(text, 'a.service').map(
     ({ section, key, value, line }) => `${line} [${section}] ${key}=${value}`,
   );
@@ -21,8 +21,8 @@ describe('parseUnitFile', () => {
     ['[A]\nx=end\\', ['2 [A] x=end']],
     ['[A]\nx=a=b=c\nempty=', ['2 [A] x=a=b=c', '3 [A] empty=']],
     ['', []],
-  ])('parses %j as %j', (text, wanted) => {
-    expect(pairs(text)).toEqual(wanted);
+  ])('parses %j as %j', (text, expected) => {
+    expect(formatAssignments(text)).toEqual(expected);
   });
 
   it.each([
@@ -38,11 +38,11 @@ describe('parseUnitFile', () => {
       ['2 [A] ExecStart=/a'],
       'a.service:3: "b c" is ignored: it is not KEY=VALUE. The previous line may be missing a trailing \\',
     ],
-  ])('parses %j as %j and warns: %s', (text, wanted, warning) => {
+  ])('parses %j as %j and warns: %s', (text, expected, warning) => {
     const ignored: string[] = [];
-    parseUnitFile(text, 'a.service', (one) => ignored.push(one));
+    parseUnitFile(text, 'a.service', (message) => ignored.push(message));
 
-    expect(pairs(text)).toEqual(wanted);
+    expect(formatAssignments(text)).toEqual(expected);
     expect(ignored).toEqual([warning]);
   });
 
@@ -113,8 +113,8 @@ describe('value parsers', () => {
     ['1Month', undefined],
     ['1\u00b5sec', undefined],
     [`${'1'.repeat(50)}!`, undefined],
-  ])('parses the time span %j as %s ms', (text, wanted) => {
-    expect(parseTimeSpan(text)).toBe(wanted);
+  ])('parses the time span %j as %s ms', (text, expected) => {
+    expect(parseTimeSpan(text)).toBe(expected);
   });
 
   it.each([
@@ -125,7 +125,7 @@ describe('value parsers', () => {
     ['f', false],
     ['maybe', undefined],
     [undefined, undefined],
-  ])('parses the boolean %j as %s', (text, wanted) => {
-    expect(parseBoolean(text)).toBe(wanted);
+  ])('parses the boolean %j as %s', (text, expected) => {
+    expect(parseBoolean(text)).toBe(expected);
   });
 });

@@ -4,7 +4,7 @@ import { fakeNode } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';
 
 /** Creates a node with the given units. Each service runs a program named after it. */
-function world(units: Readonly<Record<string, string>>): FakeNode {
+function nodeWithUnits(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
     const main = name.replace('.service', '');
@@ -14,14 +14,14 @@ function world(units: Readonly<Record<string, string>>): FakeNode {
   return node;
 }
 
-async function stateOf({ supervisor }: FakeNode, name: string): Promise<string | undefined> {
+async function readStates({ supervisor }: FakeNode, name: string): Promise<string | undefined> {
   const [unit] = await supervisor.manager.states([name]);
   return unit && `${unit.loadState} ${unit.activeState} ${unit.subState}`;
 }
 
 describe('target units', () => {
   it('starts the units that it wants and requires, and becomes active after them', async () => {
-    await using node = world({
+    await using node = nodeWithUnits({
       'app.target': '[Unit]\nRequires=db.service\nWants=web.service',
       'db.service': '',
       'web.service': '[Unit]\nAfter=db.service',
@@ -29,25 +29,25 @@ describe('target units', () => {
     });
     await node.supervisor.manager.enable('late.service', { runtime: false });
 
-    expect(await stateOf(node, 'app.target')).toBe('loaded inactive dead');
+    expect(await readStates(node, 'app.target')).toBe('loaded inactive dead');
     expect(await node.supervisor.start('app.target')).toBe('done');
     await node.clock.advance(0);
     expect(node.processes.events).toEqual(['start /db', 'start /web', 'start /late']);
     expect(node.changes.indexOf('app.target active')).toBeLessThan(
       node.changes.indexOf('late.service activating'),
     );
-    expect(await stateOf(node, 'app.target')).toBe('loaded active active');
+    expect(await readStates(node, 'app.target')).toBe('loaded active active');
   });
 
   it('fails if a required unit is missing', async () => {
-    await using node = world({ 'app.target': '[Unit]\nRequires=none.service' });
+    await using node = nodeWithUnits({ 'app.target': '[Unit]\nRequires=none.service' });
 
     expect(await node.supervisor.start('app.target')).toBe('dependency');
     expect(node.reasonOf('app.target')).toBe('Unit none.service not found.');
   });
 
   it('stops with its PartOf= units when a conflicting target starts', async () => {
-    await using node = world({
+    await using node = nodeWithUnits({
       'day.target': '[Unit]\nWants=a.service\nConflicts=night.target',
       'night.target': '[Unit]\nWants=b.service',
       'a.service': '[Unit]\nPartOf=day.target',
@@ -64,34 +64,34 @@ describe('target units', () => {
   });
 
   it('is always active without a file, and starts the units that are wanted by it', async () => {
-    await using node = world({ 'a.service': '[Install]\nWantedBy=network.target' });
+    await using node = nodeWithUnits({ 'a.service': '[Install]\nWantedBy=network.target' });
     await node.supervisor.manager.enable('a.service', { runtime: false });
 
-    expect(await stateOf(node, 'network.target')).toBe('loaded active active');
+    expect(await readStates(node, 'network.target')).toBe('loaded active active');
     expect(await node.supervisor.start('network.target')).toBe('done');
     expect(node.stateOf('a.service')).toBe('active');
   });
 });
 
 it('lets an agent load, start and unload a timer with its service', async () => {
-  await using node = world({});
+  await using node = nodeWithUnits({});
   const { manager } = node.supervisor;
-  const told: string[] = [];
-  const end = manager.onChange(({ name, subState }) => told.push(`${name} ${subState}`));
+  const changes: string[] = [];
+  const unsubscribe = manager.onChange(({ name, subState }) => changes.push(`${name} ${subState}`));
   await manager.load('a.timer', '[Timer]\nOnActiveSec=1\n');
   await manager.load('a.service', '[Service]\nExecStart=/a\n');
   await manager.daemonReload();
 
   await manager.start('a.timer');
   await node.clock.advance(1_000);
-  expect(await stateOf(node, 'a.timer')).toBe('loaded active running');
-  expect(await stateOf(node, 'a.service')).toBe('loaded active running');
+  expect(await readStates(node, 'a.timer')).toBe('loaded active running');
+  expect(await readStates(node, 'a.service')).toBe('loaded active running');
   await manager.unload('a.timer');
-  expect(await stateOf(node, 'a.timer')).toBe('not-found inactive dead');
-  expect(await stateOf(node, 'a.service')).toBe('loaded active running');
-  end();
+  expect(await readStates(node, 'a.timer')).toBe('not-found inactive dead');
+  expect(await readStates(node, 'a.service')).toBe('loaded active running');
+  unsubscribe();
 
-  expect(told.filter((one) => one.startsWith('a.timer'))).toEqual([
+  expect(changes.filter((change) => change.startsWith('a.timer'))).toEqual([
     'a.timer dead',
     'a.timer waiting',
     'a.timer running',
@@ -108,7 +108,7 @@ it.each([
   ['web.scope', 'scopes are created only by programs, and process nodes have no control groups'],
   ['dev-sda.device', 'process nodes have no devices'],
 ])('skips %s and the units that require it, with the reason', async (name, reason) => {
-  await using node = world({ 'a.service': `[Unit]\nRequires=${name}` });
+  await using node = nodeWithUnits({ 'a.service': `[Unit]\nRequires=${name}` });
 
   expect(await node.supervisor.start(name)).toBe('skipped');
   expect(node.reasonOf(name)).toBe(reason);

@@ -9,11 +9,11 @@ import type { NodeRoot } from '../node-root.js';
  * Creates a node with an active a.path that has these lines, and an a.service that runs until the
  * test makes it exit.
  */
-async function world(lines: string, before: (node: NodeRoot) => void = () => undefined) {
+async function startPathUnit(lines: string, prepare: (node: NodeRoot) => void = () => undefined) {
   const node = fakeNode();
   node.unit('a.service', '[Service]\nExecStart=/a\n');
   node.unit('a.path', `[Path]\n${lines}\n`);
-  before(node);
+  prepare(node);
   await node.supervisor.start('a.path');
   return Object.assign(node, {
     /** Advances the clock so that the paths are polled. Returns the number of service starts so far. */
@@ -32,7 +32,7 @@ describe('path units', () => {
     ['DirectoryNotEmpty=/srv/spool', 'srv/spool/x'],
     ['PathExists=/srv/other\nPathExists=/srv/%p', 'srv/a'],
   ])('starts the service for as long as %s holds', async (lines, file) => {
-    await using node = await world(lines);
+    await using node = await startPathUnit(lines);
     expect(await node.startsAfter()).toBe(0);
     expect(await node.stateOfPath()).toBe('active waiting');
 
@@ -47,7 +47,7 @@ describe('path units', () => {
   });
 
   it('starts the service immediately if the path already exists', async () => {
-    await using node = await world('PathExists=/srv/x', (node) => node.put('srv/x', ''));
+    await using node = await startPathUnit('PathExists=/srv/x', (node) => node.put('srv/x', ''));
 
     expect(await node.startsAfter(0)).toBe(1);
   });
@@ -63,7 +63,7 @@ describe('path units', () => {
       (node: NodeRoot) => node.put('srv/old', '1'),
     ],
   ])('starts the service once when the path of %s %s', async (lines, _, change) => {
-    await using node = await world(lines, (node) => node.put('srv/old', ''));
+    await using node = await startPathUnit(lines, (node) => node.put('srv/old', ''));
     expect(await node.startsAfter()).toBe(0);
 
     change(node);
@@ -73,8 +73,8 @@ describe('path units', () => {
   });
 
   it('waits for writes to finish with PathChanged=, but not with PathModified=', async () => {
-    const write = async (key: string): Promise<number> => {
-      await using node = await world(`${key}=/srv/x`, (node) => node.put('srv/x', ''));
+    const countStartsWhileWriting = async (key: string): Promise<number> => {
+      await using node = await startPathUnit(`${key}=/srv/x`, (node) => node.put('srv/x', ''));
       await node.startsAfter(0);
       for (let i = 0; i < 5; i += 1) {
         appendFileSync(join(node.path, 'srv/x'), 'more');
@@ -83,12 +83,12 @@ describe('path units', () => {
       return await node.startsAfter(0);
     };
 
-    expect(await write('PathChanged')).toBe(0);
-    expect(await write('PathModified')).toBe(1);
+    expect(await countStartsWhileWriting('PathChanged')).toBe(0);
+    expect(await countStartsWhileWriting('PathModified')).toBe(1);
   });
 
   it('ignores changes made while the service is running', async () => {
-    await using node = await world('PathChanged=/srv/x');
+    await using node = await startPathUnit('PathChanged=/srv/x');
     node.put('srv/x', '');
     expect(await node.startsAfter()).toBe(1);
 
@@ -100,10 +100,13 @@ describe('path units', () => {
 });
 
 it('treats a path with a symlink loop as missing', async () => {
-  await using node = await world('PathExists=/srv/x/y\nPathChanged=/srv/x/z', ({ path }) => {
-    mkdirSync(join(path, 'srv'));
-    symlinkSync('x', join(path, 'srv/x'));
-  });
+  await using node = await startPathUnit(
+    'PathExists=/srv/x/y\nPathChanged=/srv/x/z',
+    ({ path }) => {
+      mkdirSync(join(path, 'srv'));
+      symlinkSync('x', join(path, 'srv/x'));
+    },
+  );
   expect(await node.startsAfter()).toBe(0);
 
   rmSync(join(node.path, 'srv/x'));
@@ -113,7 +116,7 @@ it('treats a path with a symlink loop as missing', async () => {
 });
 
 it('creates the watched directories with MakeDirectory=', async () => {
-  await using node = await world(
+  await using node = await startPathUnit(
     'PathExists=/none/x\nDirectoryNotEmpty=/srv/in\nMakeDirectory=yes\nDirectoryMode=0700',
   );
 
@@ -122,7 +125,7 @@ it('creates the watched directories with MakeDirectory=', async () => {
 });
 
 it('fails with the reason when its service hits the start limit', async () => {
-  await using node = await world('PathExists=/srv/x', (node) => node.put('srv/x', ''));
+  await using node = await startPathUnit('PathExists=/srv/x', (node) => node.put('srv/x', ''));
   node.processes.ends('/a', {});
 
   expect(await node.startsAfter(10_000)).toBe(5);
@@ -131,7 +134,7 @@ it('fails with the reason when its service hits the start limit', async () => {
 });
 
 it('starts nothing after the path unit or the node has been stopped', async () => {
-  await using node = await world('DirectoryNotEmpty=/srv');
+  await using node = await startPathUnit('DirectoryNotEmpty=/srv');
   await node.supervisor.stop('a.path');
   mkdirSync(join(node.path, 'srv/x'), { recursive: true });
   expect(await node.startsAfter()).toBe(0);
@@ -151,7 +154,7 @@ it.each([
     'a.path watches nothing: it needs PathExists=, PathChanged= or another path',
   ],
 ])('fails a path unit with %j because it watches nothing', async (lines, reason) => {
-  await using node = await world(lines);
+  await using node = await startPathUnit(lines);
 
   expect(node.stateOf('a.path')).toBe('failed');
   expect(node.reasonOf('a.path')).toBe(reason);

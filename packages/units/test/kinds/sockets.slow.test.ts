@@ -23,19 +23,22 @@ for (let fd = 3; fd < 3 + Number(LISTEN_FDS); fd += 1) {
 }`;
 
 /** Creates a node with an a.socket that has these lines, and an a.service that runs `program`. */
-function world(lines: string, service = `ExecStart=${process.execPath} /%p.js`): NodeRoot {
+function nodeWithSocketUnit(
+  lines: string,
+  service = `ExecStart=${process.execPath} /%p.js`,
+): NodeRoot {
   const node = nodeRoot({ mapping: { ...plainMapping, address } });
   node.put('a.js', program);
-  const inRoot = service.replace('/%p.js', join(node.path, 'a.js'));
-  node.unit('a.service', `[Service]\n${inRoot}\n`);
+  const serviceLines = service.replace('/%p.js', join(node.path, 'a.js'));
+  node.unit('a.service', `[Service]\n${serviceLines}\n`);
   node.unit('a.socket', `[Socket]\n${lines}\n[Install]\nWantedBy=sockets.target\n`);
   return node;
 }
 
-function ask(where: NetConnectOpts): Promise<string> {
+function fetchResponse(target: NetConnectOpts): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
-    const socket = connect(where);
+    const socket = connect(target);
     socket.on('data', (data) => (text += data.toString()));
     socket.on('error', reject);
     socket.on('end', () => resolve(text));
@@ -44,7 +47,7 @@ function ask(where: NetConnectOpts): Promise<string> {
 
 describe('socket units', () => {
   it('starts the service on a connection, and keeps the sockets open while the service is down', async () => {
-    await using node = world(
+    await using node = nodeWithSocketUnit(
       `ListenStream=${port}\nListenStream=/run/%p/x.sock\nFileDescriptorName=web\nSocketMode=0600`,
     );
     const path = join(node.path, 'run/a/x.sock');
@@ -55,37 +58,37 @@ describe('socket units', () => {
     expect(await node.subStateOf('a.socket')).toBe('active listening');
     expect(await node.subStateOf('a.service')).toBe('inactive dead');
     expect(statSync(path).mode & 0o777).toBe(0o600);
-    expect(await ask({ host: address, port })).toBe('2 web:web true');
+    expect(await fetchResponse({ host: address, port })).toBe('2 web:web true');
     expect(await node.subStateOf('a.socket')).toBe('active running');
     await supervisor.stop('a.service');
     expect(await node.subStateOf('a.socket')).toBe('active listening');
-    expect(await ask({ path })).toBe('2 web:web true');
+    expect(await fetchResponse({ path })).toBe('2 web:web true');
     await supervisor.restart('a.service');
-    expect(await ask({ host: address, port })).toBe('2 web:web true');
+    expect(await fetchResponse({ host: address, port })).toBe('2 web:web true');
 
     await supervisor.stop('a.service');
     await supervisor.stop('a.socket');
-    await expect(ask({ host: address, port })).rejects.toThrow('ECONNREFUSED');
+    await expect(fetchResponse({ host: address, port })).rejects.toThrow('ECONNREFUSED');
   });
 
   it.each(['stop', 'killAll'] as const)(
     'stops listening after %s during its start',
-    async (end) => {
-      await using node = world(`ListenStream=${port}`);
+    async (method) => {
+      await using node = nodeWithSocketUnit(`ListenStream=${port}`);
       const start = node.supervisor.start('a.socket');
       await until('the start', () => node.stateOf('a.socket') !== undefined);
 
-      await node.supervisor[end]('a.socket');
+      await node.supervisor[method]('a.socket');
 
       expect(await start).toBe('canceled');
       expect(await node.subStateOf('a.socket')).toBe('inactive dead');
-      await expect(ask({ host: address, port })).rejects.toThrow('ECONNREFUSED');
+      await expect(fetchResponse({ host: address, port })).rejects.toThrow('ECONNREFUSED');
     },
   );
 
   it('delivers datagrams that arrived before the service started', async () => {
     const service = `ExecStart=${process.execPath} /%p.js 3`;
-    await using node = world(`ListenDatagram=0.0.0.0:${port}`, service);
+    await using node = nodeWithSocketUnit(`ListenDatagram=0.0.0.0:${port}`, service);
     await node.supervisor.start('a.socket');
     const client = createSocket('udp4');
     onTestFinished(() => void client.close());
@@ -93,31 +96,34 @@ describe('socket units', () => {
     client.send('hello', port, address);
 
     const log = join(node.path, 'logs/a.service.log');
-    const isThere = () => existsSync(log) && readFileSync(log, 'utf8').includes('got hello');
-    await until('the datagram', isThere);
+    const isLogged = () => existsSync(log) && readFileSync(log, 'utf8').includes('got hello');
+    await until('the datagram', isLogged);
   });
 
   it('fails and resets waiting connections if the service does not start', async () => {
-    await using node = world(`ListenStream=${port}`, 'Type=oneshot\nExecStart=/bin/false');
+    await using node = nodeWithSocketUnit(
+      `ListenStream=${port}`,
+      'Type=oneshot\nExecStart=/bin/false',
+    );
     await node.supervisor.start('a.socket');
 
-    await expect(ask({ host: address, port })).rejects.toThrow('ECONNRESET');
+    await expect(fetchResponse({ host: address, port })).rejects.toThrow('ECONNRESET');
 
     expect(node.stateOf('a.socket')).toBe('failed');
     expect(node.reasonOf('a.socket')).toMatch(/^a\.service does not start: .*start limit hit/);
   });
 
   it("fails with the line number if the address is in use or is not the node's", async () => {
-    const other = createServer().listen(port + 1, address);
-    onTestFinished(() => void other.close());
-    await using node = world(`ListenStream=${port}\nListenStream=${port + 1}`);
+    const occupyingServer = createServer().listen(port + 1, address);
+    onTestFinished(() => void occupyingServer.close());
+    await using node = nodeWithSocketUnit(`ListenStream=${port}\nListenStream=${port + 1}`);
     const line = '/etc/systemd/system/a.socket:';
 
     expect(await node.supervisor.start('a.socket')).toBe('failed');
     expect(node.reasonOf('a.socket')).toBe(
       `${line}3: ListenStream=${port + 1} cannot be opened: the address is already in use`,
     );
-    await expect(ask({ host: address, port })).rejects.toThrow('ECONNREFUSED');
+    await expect(fetchResponse({ host: address, port })).rejects.toThrow('ECONNREFUSED');
 
     node.unit('a.socket', '[Socket]\nListenStream=10.0.0.1:80\n');
     expect(await node.supervisor.start('a.socket')).toBe('failed');
@@ -128,7 +134,7 @@ describe('socket units', () => {
 });
 
 it('skips a socket with Accept=yes, naming the line, and a socket whose service is missing', async () => {
-  await using node = world(`ListenStream=${port}\nAccept=yes`);
+  await using node = nodeWithSocketUnit(`ListenStream=${port}\nAccept=yes`);
   node.unit('sshd.socket', `[Socket]\nListenStream=${port}`);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
@@ -138,7 +144,9 @@ it('skips a socket with Accept=yes, naming the line, and a socket whose service 
 });
 
 it('skips a socket with an Exec command, naming the line', async () => {
-  await using node = world(`ListenStream=${port}\nNoDelay=yes\nExecStartPre=/bin/true`);
+  await using node = nodeWithSocketUnit(
+    `ListenStream=${port}\nNoDelay=yes\nExecStartPre=/bin/true`,
+  );
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
   expect(node.reasonOf('a.socket')).toBe(
@@ -153,7 +161,7 @@ it.each([
   ['ListenDatagram=/run/x', 'Corral does not open Unix datagram sockets'],
   ['ListenStream=@x', 'abstract sockets belong to the host, not to a node'],
 ])('skips a socket with %s, naming the line and the reason', async (line, reason) => {
-  await using node = world(line);
+  await using node = nodeWithSocketUnit(line);
 
   expect(await node.supervisor.start('a.socket')).toBe('skipped');
   expect(node.reasonOf('a.socket')).toBe(

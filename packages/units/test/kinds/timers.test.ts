@@ -9,7 +9,7 @@ import { fakeNode } from '../node-root.js';
  * Creates a node with an a.timer that has these lines, and an a.service whose program by default
  * exits immediately.
  */
-function world(lines: string, service = 'Type=oneshot') {
+function nodeWithTimer(lines: string, service = 'Type=oneshot') {
   const node = fakeNode();
   const { processes } = node;
   node.unit('a.service', `[Service]\nExecStart=/a\n${service}\n`);
@@ -59,21 +59,21 @@ describe('timer units', () => {
       [hour],
     ],
   ])('starts the service %s', async (_, lines, times) => {
-    await using node = world(lines);
+    await using node = nodeWithTimer(lines);
     await node.supervisor.manager.enable('a.timer', { runtime: false });
     await node.supervisor.boot();
 
-    const seen: number[] = [];
+    const startTimes: number[] = [];
     for (let time = 0; time <= times.at(-1)!; time += minute) {
-      if (node.starts() > seen.length) seen.push(time);
+      if (node.starts() > startTimes.length) startTimes.push(time);
       if (time < times.at(-1)!) await node.clock.advance(minute);
     }
 
-    expect(seen).toEqual(times);
+    expect(startTimes).toEqual(times);
   });
 
   it("uses the node's time zone", async () => {
-    await using node = world('OnCalendar=15:00');
+    await using node = nodeWithTimer('OnCalendar=15:00');
     node.put('etc/hostname', '');
     symlinkSync('../usr/share/zoneinfo/Europe/Berlin', join(node.path, 'etc/localtime'));
     await node.supervisor.start('a.timer');
@@ -85,7 +85,7 @@ describe('timer units', () => {
   });
 
   it('notices within a minute that the wall clock was set forward', async () => {
-    await using node = world('OnCalendar=20:00');
+    await using node = nodeWithTimer('OnCalendar=20:00');
     await node.supervisor.start('a.timer');
 
     node.clock.stepWallTime(8 * hour);
@@ -95,7 +95,7 @@ describe('timer units', () => {
   });
 
   it('delays by less than RandomizedDelaySec=, and always by the same amount with FixedRandomDelay=', async () => {
-    await using node = world(
+    await using node = nodeWithTimer(
       'OnCalendar=hourly\nRandomizedDelaySec=30min\nFixedRandomDelay=yes\nAccuracySec=1s',
     );
     const { manager } = node.supervisor;
@@ -112,7 +112,7 @@ describe('timer units', () => {
   });
 
   it('does not start a running service, and catches up as soon as it exits', async () => {
-    await using node = world('OnCalendar=*:0/15', '');
+    await using node = nodeWithTimer('OnCalendar=*:0/15', '');
     await node.supervisor.start('a.timer');
 
     await node.clock.advance(hour);
@@ -125,7 +125,7 @@ describe('timer units', () => {
   });
 
   it('catches up after boot on a time missed while the node was down, with Persistent=', async () => {
-    await using node = world('OnCalendar=daily\nPersistent=yes');
+    await using node = nodeWithTimer('OnCalendar=daily\nPersistent=yes');
     await node.supervisor.manager.enable('a.timer', { runtime: false });
     await node.supervisor.boot();
     await node.supervisor.stopAll();
@@ -140,7 +140,7 @@ describe('timer units', () => {
   });
 
   it('does not elapse while the node is paused, and catches up once on resume', async () => {
-    await using node = world('OnCalendar=minutely');
+    await using node = nodeWithTimer('OnCalendar=minutely');
     await node.supervisor.start('a.timer');
 
     node.supervisor.signalAll('SIGSTOP');
@@ -155,7 +155,7 @@ describe('timer units', () => {
 
 describe('a timer with no next elapse', () => {
   it('starts counting when something else first starts its service', async () => {
-    await using node = world('OnUnitActiveSec=45');
+    await using node = nodeWithTimer('OnUnitActiveSec=45');
     await node.supervisor.start('a.timer');
     await node.clock.advance(hour);
     expect(await node.stateOfTimer()).toBe('active elapsed');
@@ -171,8 +171,8 @@ describe('a timer with no next elapse', () => {
   it.each([
     ['yes', 'active elapsed'],
     ['no', 'inactive dead'],
-  ])('with RemainAfterElapse=%s becomes %s', async (remains, state) => {
-    await using node = world(`OnActiveSec=1\nRemainAfterElapse=${remains}`);
+  ])('with RemainAfterElapse=%s becomes %s', async (value, state) => {
+    await using node = nodeWithTimer(`OnActiveSec=1\nRemainAfterElapse=${value}`);
     await node.supervisor.start('a.timer');
 
     await node.clock.advance(2_000);
@@ -183,7 +183,7 @@ describe('a timer with no next elapse', () => {
 });
 
 it('starts nothing and leaves no pending clock timer after the timer unit is stopped', async () => {
-  await using node = world('OnCalendar=minutely');
+  await using node = nodeWithTimer('OnCalendar=minutely');
   await node.supervisor.start('a.timer');
 
   await node.supervisor.stop('a.timer');
@@ -195,7 +195,10 @@ it('starts nothing and leaves no pending clock timer after the timer unit is sto
 });
 
 it('starts a service that the timer names by an alias', async () => {
-  await using node = world('OnActiveSec=1\nUnit=other.service', '[Install]\nAlias=other.service');
+  await using node = nodeWithTimer(
+    'OnActiveSec=1\nUnit=other.service',
+    '[Install]\nAlias=other.service',
+  );
   await node.supervisor.enable('a.service', { runtime: false });
   await node.supervisor.start('a.timer');
 
@@ -214,7 +217,7 @@ it.each([
     'it needs b.service, which failed: b.service has no ExecStart=',
   ],
 ])('fails a timer with %j and gives the reason', async (lines, reason) => {
-  await using node = world(lines);
+  await using node = nodeWithTimer(lines);
   node.unit('b.service', '[Service]\n');
 
   expect(await node.supervisor.start('a.timer')).toBe('failed');
@@ -222,7 +225,7 @@ it.each([
 });
 
 it('warns about ignored timer options with their line numbers', async () => {
-  await using node = world(
+  await using node = nodeWithTimer(
     'OnActiveSec=1\nOnCalendar=dayly\nUnit=b.timer\nExecStart=/x\nOnClander=x',
   );
   await node.supervisor.start('a.timer');
@@ -238,16 +241,16 @@ it('warns about ignored timer options with their line numbers', async () => {
 });
 
 it('shows timers in systemctl as systemd does', async () => {
-  await using node = world('OnCalendar=hourly');
+  await using node = nodeWithTimer('OnCalendar=hourly');
   node.unit('b.timer', '[Timer]\nOnUnitActiveSec=1h\nUnit=b.service\n');
   node.unit('b.service', '[Service]\nExecStart=/b\n');
   const systemctl = async (line: string): Promise<string> => {
-    let said = '';
-    const stdout = (text: string): void => void (said += text);
+    let output = '';
+    const stdout = (text: string): void => void (output += text);
     const { control, clock } = node;
-    const surroundings = { control, hostname: 'n1', clock, stdout, stderr: stdout };
-    await runSystemctl(line.split(' '), surroundings);
-    return said;
+    const context = { control, hostname: 'n1', clock, stdout, stderr: stdout };
+    await runSystemctl(line.split(' '), context);
+    return output;
   };
 
   await systemctl('start a.timer b.timer');

@@ -8,7 +8,7 @@ import { systemctlUnits } from '../../src/manager/systemctl.js';
 import { runProgram } from '../../src/processes/run-program.js';
 import type { Finished } from '../../src/processes/run-program.js';
 
-const shown = `MainPID=91
+const showOutput = `MainPID=91
 Result=success
 Id=real.service
 Description=Sleeps = rests
@@ -34,20 +34,20 @@ InactiveEnterTimestamp=
 `;
 
 /** `results` is keyed by command line prefix. All other commands succeed. */
-function answering(answers: Readonly<Record<string, Finished>>) {
-  const ran: string[] = [];
-  const units = systemctlUnits((program, words) => {
-    const line = [program, ...words].join(' ');
-    ran.push(line);
-    const key = Object.keys(answers).find((one) => line.startsWith(one));
-    return Promise.resolve(answers[key ?? ''] ?? { code: 0, output: '' });
+function fakeSystemctl(results: Readonly<Record<string, Finished>>) {
+  const commands: string[] = [];
+  const units = systemctlUnits((program, args) => {
+    const line = [program, ...args].join(' ');
+    commands.push(line);
+    const key = Object.keys(results).find((prefix) => line.startsWith(prefix));
+    return Promise.resolve(results[key ?? ''] ?? { code: 0, output: '' });
   });
-  return { ran, units };
+  return { ran: commands, units };
 }
 
 describe('the systemctl unit manager', () => {
   it('reports units under the requested names', async () => {
-    const { units } = answering({ 'systemctl --all': { code: 0, output: shown } });
+    const { units } = fakeSystemctl({ 'systemctl --all': { code: 0, output: showOutput } });
 
     expect(await units.states(['alias.service', 'local-fs.target'])).toEqual([
       {
@@ -66,14 +66,14 @@ describe('the systemctl unit manager', () => {
   });
 
   it('writes a loaded unit to a world-readable file', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'corral-units-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const units = systemctlUnits((program, words, options) =>
+    const dir = mkdtempSync(join(tmpdir(), 'corral-units-'));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const units = systemctlUnits((program, args, options) =>
       program === 'systemctl'
         ? Promise.resolve({ code: 0, output: '' })
         : runProgram(
             program,
-            words.map((word) => word.replace('/run/fleet', folder)),
+            args.map((arg) => arg.replace('/run/fleet', dir)),
             options,
           ),
     );
@@ -81,28 +81,28 @@ describe('the systemctl unit manager', () => {
     await units.load('a.service', '[Service]\nExecStart=/bin/true\n');
     await units.load('a.service', '[Service]\nExecStart=/bin/false\n');
 
-    const file = join(folder, 'units/a.service');
+    const file = join(dir, 'units/a.service');
     expect(readFileSync(file, 'utf8')).toBe('[Service]\nExecStart=/bin/false\n');
     expect(statSync(file).mode & 0o777).toBe(0o644);
   });
 
   it('rejects a pattern without running systemctl', async () => {
-    const { ran, units } = answering({});
+    const { ran: commands, units } = fakeSystemctl({});
 
     await expect(units.stop('*.service')).rejects.toMatchObject({ code: 'E_UNIT_NAME' });
 
-    expect(ran).toEqual([]);
+    expect(commands).toEqual([]);
   });
 
   it('keeps the file of a unit that it cannot stop', async () => {
     const output = 'Job for a.service canceled.\n';
-    const { ran, units } = answering({ 'systemctl stop': { code: 1, output } });
+    const { ran: commands, units } = fakeSystemctl({ 'systemctl stop': { code: 1, output } });
 
     await expect(units.unload('a.service')).rejects.toMatchObject({
       code: 'E_UNIT_MANAGER',
       message: 'Job for a.service canceled.',
     });
 
-    expect(ran).toEqual(['systemctl stop -- a.service']);
+    expect(commands).toEqual(['systemctl stop -- a.service']);
   });
 });

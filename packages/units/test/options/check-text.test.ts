@@ -26,10 +26,10 @@ describe('checkUnitText on invalid units', () => {
     ['a.socket', '[Socket]\nExecStart=/bin/a', 2, /no such option|belongs/],
     ['a-b.mount', '[Mount]\nWhere=/a/b c', 2, /a-b\\x20c\.mount/],
   ])('reports a problem in %s: %j', (name, text, line, message) => {
-    const flaws = checkUnitText(name, text, true);
+    const problems = checkUnitText(name, text, true);
 
-    expect(flaws).toMatchObject([{ line }]);
-    expect(flaws[0]?.message).toMatch(message);
+    expect(problems).toMatchObject([{ line }]);
+    expect(problems[0]?.message).toMatch(message);
   });
 });
 

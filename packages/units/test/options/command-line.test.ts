@@ -18,8 +18,8 @@ describe('splitWords', () => {
     ['a\\tb \\s \\x41\\101\\u00e9 \\"', ['a\tb', ' ', 'AAé', '"']],
     ['a;b \\\\', ['a;b', '\\']],
     [`"it's" '"'`, ["it's", '"']],
-  ])('splits %s into %j', (text, wanted) => {
-    expect(splitWords(text)).toEqual(wanted);
+  ])('splits %s into %j', (text, expected) => {
+    expect(splitWords(text)).toEqual(expected);
   });
 
   it('rejects an unclosed quote', () => {
@@ -41,8 +41,8 @@ describe('parseExecLine', () => {
       ],
     ],
     [`/bin/a \\; ";" x`, [{ path: '/bin/a', words: [';', ';', 'x'] }]],
-  ])('parses %s', (text, wanted) => {
-    expect(parseExecLine(text, 'a:1')).toMatchObject(wanted);
+  ])('parses %s', (text, expected) => {
+    expect(parseExecLine(text, 'a:1')).toMatchObject(expected);
   });
 
   it.each([
@@ -70,10 +70,10 @@ describe('variable expansion', () => {
     ['$OPEN', ['"x', 'y']],
     ['r=$X', ['r=$X']],
     ['$$X $$', ['$X $']],
-  ])('expands %s to %j', (word, wanted) => {
+  ])('expands %s to %j', (word, expected) => {
     const environment = { X: 'a b', Q: '"c d" e', OPEN: '"x y' };
 
-    expect(expandWords([word], environment)).toEqual(wanted);
+    expect(expandWords([word], environment)).toEqual(expected);
   });
 });
 
@@ -105,8 +105,8 @@ describe('parseEnvironmentFile', () => {
     ['A=1\r\nB=2\r\n', ['A=1', 'B=2']],
     ['no equals\n=x\n1A=x\nA=', ['A=']],
     ['A="open', ['A=open']],
-  ])('parses %j as %j', (text, wanted) => {
-    expect(parseEnvironmentFile(text).map((pair) => pair.join('='))).toEqual(wanted);
+  ])('parses %j as %j', (text, expected) => {
+    expect(parseEnvironmentFile(text).map((pair) => pair.join('='))).toEqual(expected);
   });
 });
 
@@ -130,8 +130,8 @@ describe('specifiers', () => {
     ['100%%', '100%'],
     ['20%/1min 50%', '20%/1min 50%'],
     ['%t %S %u', '/run /var/lib root'],
-  ])('expands %s to %s', (text, wanted) => {
-    expect(expandSpecifiers(text, values, 'a')).toBe(wanted);
+  ])('expands %s to %s', (text, expected) => {
+    expect(expandSpecifiers(text, values, 'a')).toBe(expected);
   });
 
   it.each(['%z', '%1'])('rejects the unknown specifier %s', (text) => {

@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
 
-const place = '/etc/systemd/system/a.service';
+const unitPath = '/etc/systemd/system/a.service';
 
-function world(text: string) {
+function nodeWithUnitText(text: string) {
   const node = fakeNode({ 'a.service': text });
   const warnings = () => node.supervisor.units().find(({ name }) => name === 'a.service')?.warnings;
   return Object.assign(node, { warnings });
@@ -17,30 +17,30 @@ describe('units with ignored lines', () => {
     [
       'a missing line continuation',
       '[Service]\nExecStart=/a\n  --level=2\n',
-      `${place}:3: "--level=2" is ignored: it is not an option. The previous line may be missing a trailing \\`,
+      `${unitPath}:3: "--level=2" is ignored: it is not an option. The previous line may be missing a trailing \\`,
     ],
     [
       'a lowercase section name',
       '[unit]\nDescription=x\nAfter=b.service\n[Service]\nExecStart=/a\n',
-      `${place}:2: [unit] and all its options are ignored: it should be [Unit]`,
+      `${unitPath}:2: [unit] and all its options are ignored: it should be [Unit]`,
     ],
     [
       'a section of another unit type',
       '[Service]\nExecStart=/a\n[Socket]\nListenStream=1\n',
-      `${place}:4: [Socket] and all its options are ignored: a service has no such section`,
+      `${unitPath}:4: [Socket] and all its options are ignored: a service has no such section`,
     ],
     [
       'comma-separated unit names',
       '[Unit]\nRequires=b.service,c.service\n[Service]\nExecStart=/a\n',
-      `${place}:2: "b.service,c.service" in Requires= is ignored: it is not a valid unit name. Separate names with spaces`,
+      `${unitPath}:2: "b.service,c.service" in Requires= is ignored: it is not a valid unit name. Separate names with spaces`,
     ],
     [
       'an unknown condition',
       '[Unit]\nConditionMoonPhase=full\n[Service]\nExecStart=/a\n',
-      `${place}:2: ConditionMoonPhase= is ignored: systemd has no such condition`,
+      `${unitPath}:2: ConditionMoonPhase= is ignored: systemd has no such condition`,
     ],
   ])('runs a unit with %s and warns', async (_title, text, warning) => {
-    await using node = world(text);
+    await using node = nodeWithUnitText(text);
 
     expect(await node.supervisor.start('a.service')).toBe('done');
     expect(node.processes.events).toEqual(['start /a']);
@@ -50,7 +50,7 @@ describe('units with ignored lines', () => {
 
 describe('conditions', () => {
   it('finds a program that exists only on the host', async () => {
-    await using node = world(
+    await using node = nodeWithUnitText(
       '[Unit]\nConditionFileIsExecutable=/bin/sh\n[Service]\nExecStart=/a\n',
     );
 
@@ -59,16 +59,18 @@ describe('conditions', () => {
   });
 
   it("names the missing file and the line for a user's unit", async () => {
-    await using node = world('[Unit]\nConditionPathExists=/etc/%p\n[Service]\nExecStart=/a\n');
+    await using node = nodeWithUnitText(
+      '[Unit]\nConditionPathExists=/etc/%p\n[Service]\nExecStart=/a\n',
+    );
 
     expect(await node.supervisor.start('a.service')).toBe('skipped');
     expect(node.reasonOf('a.service')).toBe(
-      `/etc/a is not there, so ConditionPathExists= is not met (${place}:2)`,
+      `/etc/a is not there, so ConditionPathExists= is not met (${unitPath}:2)`,
     );
   });
 
   it('reports a missing component for a unit that ships with the node', async () => {
-    await using node = world('');
+    await using node = nodeWithUnitText('');
     const text = '[Unit]\nConditionPathExists=/usr/bin/b\n[Service]\nExecStart=/usr/bin/b\n';
     node.put('usr/lib/systemd/system/b.service', text);
 
@@ -79,7 +81,7 @@ describe('conditions', () => {
   });
 
   it('starts a unit whose required unit has an unmet condition', async () => {
-    await using node = world(
+    await using node = nodeWithUnitText(
       '[Unit]\nRequires=b.service\nAfter=b.service\n[Service]\nExecStart=/a\n',
     );
     node.unit('b.service', '[Unit]\nConditionPathExists=/none\n[Service]\nExecStart=/b\n');
@@ -90,7 +92,7 @@ describe('conditions', () => {
 });
 
 it('reports a misspelled ExecStart= as the failure reason, without repeating it as a warning', async () => {
-  await using node = world('[Service]\nExecStrat=/a\nFoo=1\n');
+  await using node = nodeWithUnitText('[Service]\nExecStrat=/a\nFoo=1\n');
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
   expect(node.reasonOf('a.service')).toMatch(/nothing to start\. .*:2: ExecStrat= .* is ignored/);
@@ -98,21 +100,23 @@ it('reports a misspelled ExecStart= as the failure reason, without repeating it 
 });
 
 it('reports an unclosed quote with the line that opens it', async () => {
-  await using node = world('[Service]\nExecStart=/bin/sh -c "while true; do\n  a=1\n  done"\n');
+  await using node = nodeWithUnitText(
+    '[Service]\nExecStart=/bin/sh -c "while true; do\n  a=1\n  done"\n',
+  );
 
   expect(await node.supervisor.start('a.service')).toBe('failed');
   expect(node.reasonOf('a.service')).toBe(
-    `${place}:2: a quote in ExecStart= is never closed (to continue a value on the next line, end the line with \\): /bin/sh -c "while true; do`,
+    `${unitPath}:2: a quote in ExecStart= is never closed (to continue a value on the next line, end the line with \\): /bin/sh -c "while true; do`,
   );
 });
 
 it('reads UTF-16, BOMs and CRLF, and rejects invalid bytes with their location', async () => {
-  await using node = world('');
+  await using node = nodeWithUnitText('');
   const unit = '\ufeff[Service]\r\nEnvironmentFile=/etc/names\r\nExecStart=/a ${X}\r\n';
-  writeFileSync(join(node.path, place), Buffer.from(unit, 'utf16le'));
+  writeFileSync(join(node.path, unitPath), Buffer.from(unit, 'utf16le'));
   writeFileSync(join(node.path, 'etc/names'), '\ufeffX=1\r\n');
   writeFileSync(
-    join(node.path, dirname(place), 'b.service'),
+    join(node.path, dirname(unitPath), 'b.service'),
     Buffer.from('[Unit]\n# \xe9\n', 'latin1'),
   );
 
@@ -123,11 +127,11 @@ it('reads UTF-16, BOMs and CRLF, and rejects invalid bytes with their location',
 });
 
 it('fails only the affected unit if its file is a directory or a symlink loop', async () => {
-  await using node = world(
+  await using node = nodeWithUnitText(
     '[Unit]\nWants=folder.service circle.service\n[Service]\nExecStart=/a\n',
   );
-  mkdirSync(join(node.path, dirname(place), 'folder.service'));
-  symlinkSync('circle.service', join(node.path, dirname(place), 'circle.service'));
+  mkdirSync(join(node.path, dirname(unitPath), 'folder.service'));
+  symlinkSync('circle.service', join(node.path, dirname(unitPath), 'circle.service'));
 
   expect(await node.supervisor.start('a.service')).toBe('done');
   expect(await node.supervisor.start('folder.service')).toBe('failed');

@@ -12,23 +12,23 @@ import { nodeRoot, plainMapping, until } from '../node-root.js';
 import type { NodeRoot } from '../node-root.js';
 
 /** Returns the unit's log without the supervisor's lines. */
-function logOf(node: NodeRoot, name: string): string {
+function programOutput(node: NodeRoot, name: string): string {
   return node.logOf(name).replace(/^\{"time":.*"pkg":"units".*\n/gm, '');
 }
 
-const shellIsOurs = { ...plainMapping, isOwnServer: (path: string) => path === '/bin/sh' };
+const shellAsServerMapping = { ...plainMapping, isOwnServer: (path: string) => path === '/bin/sh' };
 
 it('lists a process even while it is in the middle of an exec', async () => {
-  const again = '[ "$1" -gt 0 ] && exec sh -c "$0" "$0" $(($1 - 1))';
+  const execLoop = '[ "$1" -gt 0 ] && exec sh -c "$0" "$0" $(($1 - 1))';
   const invocation = randomUUID();
   const env = { PATH: '/usr/bin:/bin', INVOCATION_ID: invocation };
-  const child = spawn('sh', ['-c', again, again, '100000'], { env, stdio: 'ignore' });
+  const child = spawn('sh', ['-c', execLoop, execLoop, '100000'], { env, stdio: 'ignore' });
   onTestFinished(() => void child.kill('SIGKILL'));
   await once(child, 'spawn');
 
-  const looks = Array.from({ length: 60 }, () => processesOf(invocation).length);
+  const counts = Array.from({ length: 60 }, () => processesOf(invocation).length);
 
-  expect(new Set(looks)).toEqual(new Set([1]));
+  expect(new Set(counts)).toEqual(new Set([1]));
 });
 
 describe('real processes', () => {
@@ -46,7 +46,7 @@ describe('real processes', () => {
     const result = await node.supervisor.start('a.service');
 
     expect(result).toBe('done');
-    const [first = '', ...rest] = logOf(node, 'a.service').trim().split('\n');
+    const [first = '', ...rest] = programOutput(node, 'a.service').trim().split('\n');
     expect(first).toMatch(/^a\.service:two words:[0-9a-f]{32}$/);
     expect(rest).toEqual([join(node.path, 'srv'), 'two words two words']);
     expect(statSync(join(node.path, 'srv/made')).mode & 0o777).toBe(0o600);
@@ -59,8 +59,8 @@ describe('real processes', () => {
       '[Service]\nExecStart=/bin/sh -c "sleep 600 & echo $! >&2; exec sleep 601"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the child to write its pid', () => logOf(node, 'a.service').trim() !== '');
-    const child = Number(logOf(node, 'a.service').trim());
+    await until('the child to write its pid', () => programOutput(node, 'a.service').trim() !== '');
+    const child = Number(programOutput(node, 'a.service').trim());
     const main = node.supervisor.pidOf('a.service')!;
 
     process.kill(main, 'SIGKILL');
@@ -77,7 +77,7 @@ describe('real processes', () => {
       '[Service]\nTimeoutStopSec=200ms\nExecStart=/bin/sh -c "trap : TERM; echo ready; while :; do sleep 0.05; done"\n',
     );
     await node.supervisor.start('a.service');
-    await until('the trap to be set', () => logOf(node, 'a.service').includes('ready'));
+    await until('the trap to be set', () => programOutput(node, 'a.service').includes('ready'));
     const pid = node.supervisor.pidOf('a.service')!;
     node.supervisor.signalAll('SIGSTOP');
 
@@ -89,7 +89,7 @@ describe('real processes', () => {
   });
 
   it('becomes active when a server writes READY=1 to its pipe', async () => {
-    await using node = nodeRoot({ mapping: shellIsOurs });
+    await using node = nodeRoot({ mapping: shellAsServerMapping });
     node.unit(
       'a.service',
       '[Service]\nType=notify\nExecStart=/bin/sh -c "echo READ >&3; sleep 0.2; echo READY=1 >&3; cat <&3"\n',
@@ -102,7 +102,7 @@ describe('real processes', () => {
   });
 
   it('fails the start if the process exits before it is ready', async () => {
-    await using node = nodeRoot({ mapping: shellIsOurs });
+    await using node = nodeRoot({ mapping: shellAsServerMapping });
     node.unit('a.service', '[Service]\nType=notify\nExecStart=/bin/sh -c "exit 4"\n');
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -137,7 +137,7 @@ describe('real processes', () => {
     expect(node.stateOf('a.service')).toBe('active');
   });
 
-  it.each(['killAll', 'stopAll'] as const)('cancels a pending start on %s', async (end) => {
+  it.each(['killAll', 'stopAll'] as const)('cancels a pending start on %s', async (method) => {
     await using node = nodeRoot();
     node.unit('a.service', '[Service]\nType=oneshot\nExecStart=/bin/sleep 600\n');
     node.unit(
@@ -147,7 +147,7 @@ describe('real processes', () => {
     const starting = node.supervisor.start('b.service');
     await until('a.service to run', () => node.supervisor.pidOf('a.service') !== undefined);
 
-    await node.supervisor[end]();
+    await node.supervisor[method]();
 
     expect(await starting).toBe('canceled');
     expect(node.supervisor.pidOf('b.service')).toBeUndefined();

@@ -14,52 +14,52 @@ import { ago } from '../../src/programs/systemctl/times.js';
 import { fakeNode, nodeRoot } from '../node-root.js';
 import type { NodeRoot } from '../node-root.js';
 
-type Said = { readonly code: number; readonly out: string; readonly err: string };
+type RunResult = { readonly code: number; readonly out: string; readonly err: string };
 
 /** Adds helpers that run the node's programs against its control interface and `clock`. */
-function programsOf<T extends NodeRoot>(node: T, clock: Clock) {
-  const surroundings = (said: { out: string; err: string }): Surroundings => ({
+function withPrograms<T extends NodeRoot>(node: T, clock: Clock) {
+  const createContext = (output: { out: string; err: string }): Surroundings => ({
     control: node.control,
     hostname: 'n1',
     clock,
-    stdout: (text) => void (said.out += text),
-    stderr: (text) => void (said.err += text),
+    stdout: (text) => void (output.out += text),
+    stderr: (text) => void (output.err += text),
   });
   /** Runs `journalctl` if the line starts with that word, and otherwise `systemctl`. */
-  const run = async (line: string): Promise<Said> => {
-    const said = { out: '', err: '' };
+  const run = async (line: string): Promise<RunResult> => {
+    const output = { out: '', err: '' };
     const [first, ...rest] = line.split(' ');
     const code =
       first === 'journalctl'
-        ? await runJournalctl(rest, surroundings(said), new AbortController().signal)
-        : await runSystemctl([first ?? '', ...rest], surroundings(said));
-    return { code, ...said };
+        ? await runJournalctl(rest, createContext(output), new AbortController().signal)
+        : await runSystemctl([first ?? '', ...rest], createContext(output));
+    return { code, ...output };
   };
-  return Object.assign(node, { surroundings, run });
+  return Object.assign(node, { surroundings: createContext, run });
 }
 
-function world() {
+function nodeWithPrograms() {
   const node = fakeNode();
-  return programsOf(node, node.clock);
+  return withPrograms(node, node.clock);
 }
 
-const install = '[Install]\nWantedBy=multi-user.target\n';
+const installSection = '[Install]\nWantedBy=multi-user.target\n';
 
 describe('systemctl on a node', () => {
   it.each(managerRules)('satisfies the systemctl unit manager: $name', async ({ check }) => {
-    await using node = programsOf(nodeRoot(), systemClock);
+    await using node = withPrograms(nodeRoot(), systemClock);
     // That manager writes and removes unit files itself, with sh and rm.
-    const run: Run = async (program, words, { input = '' } = {}) => {
-      const place = join(node.path, words.at(-1) ?? '');
-      if (program === 'rm') rmSync(place, { force: true });
+    const run: Run = async (program, args, { input = '' } = {}) => {
+      const hostPath = join(node.path, args.at(-1) ?? '');
+      if (program === 'rm') rmSync(hostPath, { force: true });
       if (program === 'sh') {
-        mkdirSync(dirname(place), { recursive: true });
-        writeFileSync(place, input);
+        mkdirSync(dirname(hostPath), { recursive: true });
+        writeFileSync(hostPath, input);
       }
       if (program !== 'systemctl') return { code: 0, output: '' };
-      const said = { out: '', err: '' };
-      const code = await runSystemctl(words, node.surroundings(said));
-      return { code, output: said.out + said.err };
+      const output = { out: '', err: '' };
+      const code = await runSystemctl(args, node.surroundings(output));
+      return { code, output: output.out + output.err };
     };
 
     await check(systemctlUnits(run));
@@ -97,7 +97,7 @@ describe('systemctl on a node', () => {
     ['reboot now', 1, 'Too many arguments.\n'],
     ['--bogus', 1, "systemctl: Unknown option '--bogus'\n"],
   ])('runs "%s" with exit code %i', async (line, code, err) => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     node.unit('a.service', '[Service]\nExecStart=/a\n');
     node.unit('up.service', '[Service]\nExecStart=/up\n');
     node.unit('masked.service', '');
@@ -110,7 +110,7 @@ describe('systemctl on a node', () => {
   });
 
   it('reboots and turns off the node', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
 
     for (const line of ['reboot --force', 'poweroff', '-i halt']) {
       expect(await node.run(line)).toEqual({ code: 0, out: '', err: '' });
@@ -134,8 +134,8 @@ describe('systemctl on a node', () => {
     ['list-unit-files --no-legend', 0, 'bad.service static   -\nup.service  disabled enabled\n'],
     ['cat bad', 0, '# /etc/systemd/system/bad.service\n[Service]\nType=oneshot\nExecStart=/bad\n'],
   ])('runs "%s" with exit code %i and output %j', async (line, code, out) => {
-    await using node = world();
-    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${install}`);
+    await using node = nodeWithPrograms();
+    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`);
     node.unit('bad.service', '[Service]\nType=oneshot\nExecStart=/bad\n');
     node.processes.ends('/bad', { code: 3 });
     await node.run('start up bad');
@@ -144,8 +144,8 @@ describe('systemctl on a node', () => {
   });
 
   it('shows a unit, its files and the end of its log with status', async () => {
-    await using node = world();
-    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${install}`);
+    await using node = nodeWithPrograms();
+    node.unit('up.service', `[Unit]\nDescription=Up\n[Service]\nExecStart=/up\n${installSection}`);
     node.put('etc/systemd/system/up.service.d/10.conf', '[Service]\nNice=0\n');
     await node.run('start up');
     node.put('logs/up.service.log', '{"time":"2026-01-02T03:04:05.000Z"}\nhello\n');
@@ -170,7 +170,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   it.each(['status', 'is-active *', 'start a', 'list-units', 'reset-failed'])(
     'runs "%s" after an invalid unit name was requested',
     async (line) => {
-      await using node = world();
+      await using node = nodeWithPrograms();
       node.unit('a.service', '[Service]\nExecStart=/a\n');
       await node.supervisor.boot([
         { command: 'start', unit: 'a.service' },
@@ -182,7 +182,7 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   );
 
   it('finds a service with a dot in its name', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     node.unit('my.app.service', '[Service]\n');
 
     expect((await node.run('cat my.app')).out).toBe(
@@ -191,8 +191,8 @@ ${localTime('2026-01-02T03:04:05Z')} n1 up: hello
   });
 
   it('starts a unit with enable --now, and stops it with disable --now', async () => {
-    await using node = world();
-    node.unit('up.service', `[Service]\nExecStart=/up\n${install}`);
+    await using node = nodeWithPrograms();
+    node.unit('up.service', `[Service]\nExecStart=/up\n${installSection}`);
     const link = '/etc/systemd/system/multi-user.target.wants/up.service';
 
     const enabled = await node.run('enable --now up');
@@ -225,7 +225,7 @@ describe('journalctl on a node', () => {
     `{"time":"2026-01-02T03:04:0${second}.000Z","level":"info","msg":"${msg}","pkg":"units"}\n`;
 
   it('merges the logs of units by time', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     node.put('logs/a.service.log', `${line(1, 'Started a.service.')}one\n`);
     node.put(
       'logs/b.service.log',
@@ -250,15 +250,19 @@ describe('journalctl on a node', () => {
   });
 
   it('prints a line unchanged if it only resembles a supervisor line', async () => {
-    await using node = world();
-    const odd = '{"time":"2026-01-02T03:04:05.000Z","level":"info", oops,"pkg":"units"}';
-    node.put('logs/a.service.log', `${odd}\n`);
+    await using node = nodeWithPrograms();
+    const lookalikeLine = '{"time":"2026-01-02T03:04:05.000Z","level":"info", oops,"pkg":"units"}';
+    node.put('logs/a.service.log', `${lookalikeLine}\n`);
 
-    expect(await node.run('journalctl -u a -o cat')).toEqual({ code: 0, out: `${odd}\n`, err: '' });
+    expect(await node.run('journalctl -u a -o cat')).toEqual({
+      code: 0,
+      out: `${lookalikeLine}\n`,
+      err: '',
+    });
   });
 
   it('returns the complete last lines of a long log', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     const long = 'é'.repeat(40_000);
     node.put('logs/a.service.log', `${'x\n'.repeat(200_000)}${long}\n${long}\nend`);
 
@@ -266,53 +270,53 @@ describe('journalctl on a node', () => {
   });
 
   it('follows logs line by line, including those of units that appear later', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     node.put('logs/a.service.log', 'one\ntwo');
-    const end = new AbortController();
-    const said = { out: '', err: '' };
-    const words = ['-f', '-n', '0', '-o', 'cat'];
+    const controller = new AbortController();
+    const output = { out: '', err: '' };
+    const args = ['-f', '-n', '0', '-o', 'cat'];
 
-    const following = runJournalctl(words, node.surroundings(said), end.signal);
+    const following = runJournalctl(args, node.surroundings(output), controller.signal);
     await node.clock.advance(200);
     node.put('logs/a.service.log', 'one\ntwo, three\nfo');
     node.put('logs/b.service.log', 'new\n');
     await node.clock.advance(200);
     await node.clock.advance(200);
-    end.abort();
+    controller.abort();
 
     expect(await following).toBe(0);
-    expect(said.out).toBe('two, three\nnew\n');
+    expect(output.out).toBe('two, three\nnew\n');
   });
 
   it('reads a long log in chunks and each byte only once, even if a line grows', async () => {
-    await using node = world();
+    await using node = nodeWithPrograms();
     const text = `${'a line of a log\n'.repeat(100_000)}begun`;
     node.put('logs/a.service.log', text);
     const { logs } = node.control;
     const reads: number[] = [];
     const read: typeof logs.read = async (unit, from) => {
-      const part = await logs.read(unit, from);
-      reads.push(Buffer.from(part.bytes, 'base64').length);
-      return part;
+      const chunk = await logs.read(unit, from);
+      reads.push(Buffer.from(chunk.bytes, 'base64').length);
+      return chunk;
     };
-    const end = new AbortController();
-    const pieces: string[] = [];
-    const surroundings = {
+    const controller = new AbortController();
+    const chunks: string[] = [];
+    const context = {
       ...node.surroundings({ out: '', err: '' }),
       control: { ...node.control, logs: { ...logs, read } },
-      stdout: (piece: string) => void pieces.push(piece),
+      stdout: (chunk: string) => void chunks.push(chunk),
     };
 
-    const following = runJournalctl(['-f', '-n', 'all', '-o', 'cat'], surroundings, end.signal);
+    const following = runJournalctl(['-f', '-n', 'all', '-o', 'cat'], context, controller.signal);
     for (let i = 0; i < 5; i += 1) await node.clock.advance(200);
     node.put('logs/a.service.log', `${text} and ended\n`);
     await node.clock.advance(200);
-    end.abort();
+    controller.abort();
     await following;
 
-    const whole = `${text} and ended\n`;
-    expect(pieces.join('')).toBe(whole);
-    expect(Math.max(...pieces.map((piece) => piece.length))).toBeLessThanOrEqual(256 * 1024 + 16);
-    expect(reads.reduce((sum, bytes) => sum + bytes, 0)).toBe(whole.length);
+    const fullText = `${text} and ended\n`;
+    expect(chunks.join('')).toBe(fullText);
+    expect(Math.max(...chunks.map((chunk) => chunk.length))).toBeLessThanOrEqual(256 * 1024 + 16);
+    expect(reads.reduce((sum, bytes) => sum + bytes, 0)).toBe(fullText.length);
   });
 });

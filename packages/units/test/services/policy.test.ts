@@ -10,7 +10,7 @@ import {
 } from '../../src/services/restart-policy.js';
 import { orderUnits } from '../../src/supervisor/ordering.js';
 
-function service(text: string): Service {
+function parseService(text: string): Service {
   const file = `[Service]\nExecStart=/bin/a\n${text}\n`;
   return readService(new Unit('a.service', parseUnitFile(file, '/a.service')));
 }
@@ -25,8 +25,8 @@ describe('Restart=', () => {
     ['on-abnormal', '---++'],
     ['on-abort', '---++'],
     ['on-watchdog', '-----'],
-  ])('restarts with %s after these exits: %s', (policy, wanted) => {
-    const one = service(`Restart=${policy}`);
+  ])('restarts with %s after these exits: %s', (policy, expected) => {
+    const config = parseService(`Restart=${policy}`);
     const exits = [
       { code: 0, signal: null },
       { code: 3, signal: null },
@@ -36,10 +36,10 @@ describe('Restart=', () => {
     ] as const;
 
     const marks = exits.map((exit) =>
-      mayRestart(one, isCleanExit(exit, one) ? 'success' : resultOf(exit), exit) ? '+' : '-',
+      mayRestart(config, isCleanExit(exit, config) ? 'success' : resultOf(exit), exit) ? '+' : '-',
     );
 
-    expect(marks.join('')).toBe(wanted);
+    expect(marks.join('')).toBe(expected);
   });
 
   it.each([
@@ -51,13 +51,13 @@ describe('Restart=', () => {
     ['on-success', 'SuccessExitStatus=3', 3, null, true],
   ] as const)(
     'decides on %s with %s after code %s and signal %s: restart is %s',
-    (policy, more, code, signal, wanted) => {
-      const one = service(`Restart=${policy}\n${more}`);
+    (policy, extraOption, code, signal, expected) => {
+      const config = parseService(`Restart=${policy}\n${extraOption}`);
       const exit = { code, signal };
 
-      const result = isCleanExit(exit, one) ? 'success' : resultOf(exit);
+      const result = isCleanExit(exit, config) ? 'success' : resultOf(exit);
 
-      expect(mayRestart(one, result, exit)).toBe(wanted);
+      expect(mayRestart(config, result, exit)).toBe(expected);
     },
   );
 });
@@ -65,26 +65,26 @@ describe('Restart=', () => {
 describe('StartLimit', () => {
   it('allows five starts in ten seconds, and more once the window has moved', () => {
     const limit = new StartLimit();
-    const one = service('');
+    const config = parseService('');
 
-    const early = [0, 1, 2, 3, 4, 5].map((at) => limit.take(at * 1_000, one));
+    const allowed = [0, 1, 2, 3, 4, 5].map((time) => limit.take(time * 1_000, config));
 
-    expect(early).toEqual([true, true, true, true, true, false]);
-    expect(limit.take(10_000, one)).toBe(true);
-    expect(limit.take(10_001, one)).toBe(false);
+    expect(allowed).toEqual([true, true, true, true, true, false]);
+    expect(limit.take(10_000, config)).toBe(true);
+    expect(limit.take(10_001, config)).toBe(false);
   });
 
   it('is disabled by an interval of 0', () => {
     const limit = new StartLimit();
-    const one = service('StartLimitInterval=0\nStartLimitBurst=1');
+    const config = parseService('StartLimitInterval=0\nStartLimitBurst=1');
 
-    expect([0, 0, 0].map((at) => limit.take(at, one))).toEqual([true, true, true]);
+    expect([0, 0, 0].map((time) => limit.take(time, config))).toEqual([true, true, true]);
   });
 });
 
 describe('readService', () => {
   it("uses systemd's defaults", () => {
-    expect(service('')).toMatchObject({
+    expect(parseService('')).toMatchObject({
       type: 'simple',
       restart: 'no',
       restartMs: 100,
@@ -116,8 +116,8 @@ describe('readService', () => {
     ['LimitFSIZE=1.5K', { setup: 'prlimit --pid $$ --fsize=1536:1536' }],
     ['LimitFSIZE=10B', { setup: 'prlimit --pid $$ --fsize=10:10' }],
     ['Nice=5\nLimitNOFILE=1\n[X-Fleet]\nGlobal=true\n[Install]\nWantedBy=x', { restart: 'no' }],
-  ])('reads %j', (text, wanted) => {
-    expect(service(text)).toMatchObject(wanted);
+  ])('reads %j', (text, expected) => {
+    expect(parseService(text)).toMatchObject(expected);
   });
 
   it.each([
@@ -148,7 +148,7 @@ describe('readService', () => {
       'a.service: Restart=always is not allowed for Type=oneshot',
     ],
   ])('rejects %j', (text, code, message) => {
-    expect(() => service(text)).toThrow(expect.objectContaining({ code, message }));
+    expect(() => parseService(text)).toThrow(expect.objectContaining({ code, message }));
   });
 
   it.each([
@@ -169,9 +169,9 @@ describe('readService', () => {
     const ignored: string[] = [];
     const file = parseUnitFile(`[Service]\nExecStart=/bin/a\n${text}\n`, '/a.service');
 
-    const read = readService(new Unit('a.service', file), (one) => ignored.push(one));
+    const parsed = readService(new Unit('a.service', file), (message) => ignored.push(message));
 
-    expect(read).toEqual(service(''));
+    expect(parsed).toEqual(parseService(''));
     expect(ignored).toEqual([expect.stringMatching(/^\/a\.service:3: /)]);
     expect(ignored[0]!.slice('/a.service:3: '.length)).toEqual(
       typeof warning === 'string' ? warning : expect.stringMatching(warning),
@@ -179,11 +179,11 @@ describe('readService', () => {
   });
 
   it('keeps the earlier value if a later one is invalid', () => {
-    expect(service('RestartSec=5\nRestartSec=soon').restartMs).toBe(5_000);
+    expect(parseService('RestartSec=5\nRestartSec=soon').restartMs).toBe(5_000);
   });
 
   it('accepts a oneshot service with only ExecStop=', () => {
-    expect(service('Type=oneshot\nExecStart=\nExecStop=/bin/b').execStop).toHaveLength(1);
+    expect(parseService('Type=oneshot\nExecStart=\nExecStop=/bin/b').execStop).toHaveLength(1);
   });
 });
 

@@ -8,15 +8,15 @@ import { notifyProblem } from '../../src/processes/notify-socket.js';
 import { nodeRoot, until } from '../node-root.js';
 import type { NodeRoot } from '../node-root.js';
 
-function textOf(node: NodeRoot, path: string): string {
-  const place = join(node.path, path);
-  return existsSync(place) ? readFileSync(place, 'utf8') : '';
+function readFileOrEmpty(node: NodeRoot, path: string): string {
+  const hostPath = join(node.path, path);
+  return existsSync(hostPath) ? readFileSync(hostPath, 'utf8') : '';
 }
 
 it("applies limits, priorities, directories and I/O redirection to a service's programs", async () => {
   await using node = nodeRoot();
   node.put('etc/input', 'some input\n');
-  const asks =
+  const script =
     'ulimit -n; ulimit -Hn; cat /proc/self/oom_score_adj; nice; ionice; echo $$STATE_DIRECTORY; cat; ' +
     'touch $$RUNTIME_DIRECTORY/here; echo problem >&2';
   node.unit(
@@ -24,30 +24,30 @@ it("applies limits, priorities, directories and I/O redirection to a service's p
     `[Service]\nType=oneshot\nRemainAfterExit=yes\nLimitNOFILE=100:200\nNice=5\nOOMScoreAdjust=300
 IOSchedulingClass=idle\nStateDirectory=%p/x\nStateDirectoryMode=0700\nRuntimeDirectory=a
 StandardInput=file:/etc/input\nStandardOutput=append:/srv/out\nStandardError=truncate:/srv/errors
-ExecStart=/bin/sh -c "${asks}"\n`,
+ExecStart=/bin/sh -c "${script}"\n`,
   );
   node.put('srv/out', 'before\n');
   node.put('srv/errors', 'before\n');
 
   expect(await node.supervisor.start('a.service')).toBe('done');
 
-  const state = join(node.path, 'var/lib/a/x');
-  expect(textOf(node, 'srv/out').trim().split('\n')).toEqual([
+  const stateDir = join(node.path, 'var/lib/a/x');
+  expect(readFileOrEmpty(node, 'srv/out').trim().split('\n')).toEqual([
     'before',
     '100',
     '200',
     '300',
     '5',
     'idle',
-    state,
+    stateDir,
     'some input',
   ]);
-  expect(textOf(node, 'srv/errors')).toBe('problem\n');
-  expect(statSync(state).mode & 0o777).toBe(0o700);
+  expect(readFileOrEmpty(node, 'srv/errors')).toBe('problem\n');
+  expect(statSync(stateDir).mode & 0o777).toBe(0o700);
   expect(existsSync(join(node.path, 'run/a/here'))).toBe(true);
   await node.supervisor.stop('a.service');
   expect(existsSync(join(node.path, 'run/a'))).toBe(false);
-  expect(existsSync(state)).toBe(true);
+  expect(existsSync(stateDir)).toBe(true);
 });
 
 it('keeps all output when stdout and stderr go to the same file', async () => {
@@ -61,7 +61,7 @@ ExecStart=/bin/sh -c "echo first; echo second >&2; echo third"\n`,
 
   await node.supervisor.start('a.service');
 
-  expect(textOf(node, 'srv/out')).toBe('first\nsecond\nthird\n');
+  expect(readFileOrEmpty(node, 'srv/out')).toBe('first\nsecond\nthird\n');
 });
 
 it('stops a daemon that created its own session, along with its children', async () => {
@@ -76,7 +76,7 @@ it('stops a daemon that created its own session, along with its children', async
 
   expect(await node.supervisor.start('a.service')).toBe('done');
   const pid = node.supervisor.pidOf('a.service')!;
-  expect(textOf(node, 'run/a.pid').trim()).toBe(String(pid));
+  expect(readFileOrEmpty(node, 'run/a.pid').trim()).toBe(String(pid));
   expect(isAlive(pid)).toBe(true);
   await node.supervisor.stop('a.service');
 
@@ -88,10 +88,13 @@ it.runIf(notifyProblem === undefined)(
   'receives the notifications that a program sends to NOTIFY_SOCKET',
   async () => {
     await using node = nodeRoot();
-    const say =
+    const notifyScript =
       'use Socket; socket(my $$s, PF_UNIX, SOCK_DGRAM, 0); ' +
       'send($$s, qq(READY=1\\nSTATUS=all is well), 0, pack_sockaddr_un($$ENV{NOTIFY_SOCKET})); sleep 600';
-    node.unit('a.service', `[Service]\nType=notify\nExecStart=/usr/bin/perl -e '${say}'\n`);
+    node.unit(
+      'a.service',
+      `[Service]\nType=notify\nExecStart=/usr/bin/perl -e '${notifyScript}'\n`,
+    );
 
     expect(await node.supervisor.start('a.service')).toBe('done');
     expect(node.reasonOf('a.service')).toBe('all is well');

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { serviceNode, settled } from '../node-root.js';
 
-function world(service: string) {
+function nodeWithService(service: string) {
   const node = serviceNode(service);
   const status = async () => (await node.supervisor.manager.states(['a.service']))[0];
   return Object.assign(node, {
@@ -17,7 +17,7 @@ function world(service: string) {
 
 describe('Type=forking', () => {
   it('takes the remaining process as the main one', async () => {
-    await using node = world('Type=forking\nExecStart=/a\nExecReload=/reload $MAINPID');
+    await using node = nodeWithService('Type=forking\nExecStart=/a\nExecReload=/reload $MAINPID');
     node.processes.forks('/a', '/daemon');
     node.processes.ends('/reload', {});
 
@@ -31,23 +31,25 @@ describe('Type=forking', () => {
   });
 
   it('waits for the PIDFile= that names the main process', async () => {
-    await using node = world('Type=forking\nPIDFile=%p.pid\nExecStart=/a');
+    await using node = nodeWithService('Type=forking\nPIDFile=%p.pid\nExecStart=/a');
     node.processes.forks('/a', '/one', '/two');
 
     const start = node.supervisor.start('a.service');
     await node.pass(500);
-    const before = node.stateOf('a.service');
+    const stateBefore = node.stateOf('a.service');
     const main = node.processes.pidOf('/two');
     node.put('run/a.pid', `${main}\n`);
     await node.pass(500);
 
-    expect(before).toBe('activating');
+    expect(stateBefore).toBe('activating');
     expect(await start).toBe('done');
     expect((await node.status())?.mainPid).toBe(main);
   });
 
   it('times out without a valid PIDFile=, and stops the started processes', async () => {
-    await using node = world('Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a');
+    await using node = nodeWithService(
+      'Type=forking\nPIDFile=/run/a.pid\nTimeoutStartSec=3\nExecStart=/a',
+    );
     node.processes.forks('/a', '/one');
     // A process outside the service must not be accepted.
     node.put('run/a.pid', `${process.pid}\n`);
@@ -60,7 +62,7 @@ describe('Type=forking', () => {
   });
 
   it('fails early if all processes exit before the PIDFile= appears', async () => {
-    await using node = world('Type=forking\nPIDFile=/run/a.pid\nExecStart=/a');
+    await using node = nodeWithService('Type=forking\nPIDFile=/run/a.pid\nExecStart=/a');
     node.processes.ends('/a', {});
 
     const start = node.supervisor.start('a.service');
@@ -72,22 +74,22 @@ describe('Type=forking', () => {
   });
 
   it('stays active until all processes exit if the main one is unknown', async () => {
-    await using node = world('Type=forking\nExecStart=/a');
+    await using node = nodeWithService('Type=forking\nExecStart=/a');
     node.processes.forks('/a', '/one', '/two');
     await node.supervisor.start('a.service');
 
     node.processes.end('/one', {});
     await node.pass(1_000);
-    const meanwhile = node.stateOf('a.service');
+    const stateAfterFirstExit = node.stateOf('a.service');
     node.processes.end('/two', {});
     await node.pass(1_000);
 
-    expect([meanwhile, node.stateOf('a.service')]).toEqual(['active', 'failed']);
+    expect([stateAfterFirstExit, node.stateOf('a.service')]).toEqual(['active', 'failed']);
     expect(node.reasonOf('a.service')).toBe('exited with an unknown status');
   });
 
   it('restarts when the main process exits', async () => {
-    await using node = world('Type=forking\nRestart=on-failure\nExecStart=/a');
+    await using node = nodeWithService('Type=forking\nRestart=on-failure\nExecStart=/a');
     node.processes.forks('/a', '/one');
     await node.supervisor.start('a.service');
 
@@ -99,7 +101,7 @@ describe('Type=forking', () => {
   });
 
   it('fails if the start command fails', async () => {
-    await using node = world('Type=forking\nExecStart=/a');
+    await using node = nodeWithService('Type=forking\nExecStart=/a');
     node.processes.ends('/a', { code: 2 });
 
     expect(await node.supervisor.start('a.service')).toBe('failed');
@@ -109,16 +111,16 @@ describe('Type=forking', () => {
 
 describe('services that use sd_notify', () => {
   it('becomes active on READY=1, and reports STATUS= as the reason', async () => {
-    await using node = world('Type=notify\nExecStart=/a');
+    await using node = nodeWithService('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
     await node.pass(1_000);
     node.processes.notify('/a', 'STATUS=loading');
-    const before = node.stateOf('a.service');
+    const stateBefore = node.stateOf('a.service');
     node.processes.notify('/a', 'READY=1\nSTATUS=serves');
 
     expect(await start).toBe('done');
-    expect([before, node.stateOf('a.service')]).toEqual(['activating', 'active']);
+    expect([stateBefore, node.stateOf('a.service')]).toEqual(['activating', 'active']);
     expect(node.reasonOf('a.service')).toBe('serves');
     await node.supervisor.stop('a.service');
     expect(node.processes.sockets).toBe(0);
@@ -128,7 +130,7 @@ describe('services that use sd_notify', () => {
     [{ code: 0 }, 'protocol'],
     [{ signal: 'SIGSEGV' }, 'core-dump'],
   ] as const)('fails if the process exits with %j before it is ready', async (exit, result) => {
-    await using node = world('Type=notify\nExecStart=/a');
+    await using node = nodeWithService('Type=notify\nExecStart=/a');
 
     const start = node.supervisor.start('a.service');
     await node.pass(10);
@@ -139,7 +141,7 @@ describe('services that use sd_notify', () => {
   });
 
   it('switches to the main process named by MAINPID=', async () => {
-    await using node = world('NotifyAccess=all\nExecStart=/a');
+    await using node = nodeWithService('NotifyAccess=all\nExecStart=/a');
     await node.supervisor.start('a.service');
     node.processes.startBeside('/a', '/other');
     const main = node.processes.pidOf('/other');
@@ -152,17 +154,19 @@ describe('services that use sd_notify', () => {
   });
 
   it('kills and restarts the service when WatchdogSec= passes without a keep-alive', async () => {
-    await using node = world('WatchdogSec=5\nRestart=on-watchdog\nRestartSec=1\nExecStart=/a');
+    await using node = nodeWithService(
+      'WatchdogSec=5\nRestart=on-watchdog\nRestartSec=1\nExecStart=/a',
+    );
     await node.supervisor.start('a.service');
 
     await node.pass(4_000);
     node.processes.notify('/a', 'WATCHDOG=1');
     await node.pass(4_000);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.pass(1_000);
 
     expect(node.processes.environmentOf('/a')['WATCHDOG_USEC']).toBe('5000000');
-    expect(before).toEqual(['start /a']);
+    expect(eventsBefore).toEqual(['start /a']);
     expect(node.processes.events).toEqual(['start /a', 'SIGABRT /a']);
     expect(await node.status()).toMatchObject({ subState: 'auto-restart', result: 'watchdog' });
     await node.pass(1_000);
@@ -173,7 +177,7 @@ describe('services that use sd_notify', () => {
 it.each(['exec', 'idle'])(
   'makes a Type=%s service active as soon as its program runs',
   async (type) => {
-    await using node = world(`Type=${type}\nExecStart=/a`);
+    await using node = nodeWithService(`Type=${type}\nExecStart=/a`);
 
     expect(await node.supervisor.start('a.service')).toBe('done');
     expect(await node.status()).toMatchObject({ subState: 'running', mainPid: 1000 });
@@ -186,11 +190,11 @@ describe('ExecCondition=', () => {
     [255, 'failed', 'failed', 'exit-code'],
   ])(
     'maps exit code %i to the job result %s and the state %s',
-    async (code, job, state, result) => {
-      await using node = world('Restart=always\nExecCondition=/ask\nExecStart=/a');
+    async (code, jobResult, state, result) => {
+      await using node = nodeWithService('Restart=always\nExecCondition=/ask\nExecStart=/a');
       node.processes.ends('/ask', { code });
 
-      expect(await node.supervisor.start('a.service')).toBe(job);
+      expect(await node.supervisor.start('a.service')).toBe(jobResult);
       expect(node.processes.events).toEqual(['start /ask']);
       expect((await node.status())?.result).toBe(result);
       if (state === 'inactive') expect(node.stateOf('a.service')).toBe(state);
@@ -204,7 +208,7 @@ describe('service termination', () => {
     ['', { code: 1 }, ['start /after']],
     ['Type=oneshot\n', { code: 0 }, ['start /stop', 'start /after']],
   ])('with %j and a spontaneous exit %j, runs %j', async (type, exit, events) => {
-    await using node = world(`${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`);
+    await using node = nodeWithService(`${type}ExecStart=/a\nExecStop=/stop\nExecStopPost=/after`);
     for (const path of ['/stop', '/after']) node.processes.ends(path, {});
     const start = node.supervisor.start('a.service');
     await node.pass(0);
@@ -221,8 +225,8 @@ describe('service termination', () => {
     [{ signal: 'SIGKILL' }, 'signal killed KILL'],
     [{ signal: 'SIGABRT' }, 'core-dump dumped ABRT'],
     [undefined, 'success killed TERM'],
-  ] as const)('passes the exit status %j to ExecStopPost=', async (exit, told) => {
-    await using node = world('ExecStart=/a\nExecStopPost=/after');
+  ] as const)('passes the exit status %j to ExecStopPost=', async (exit, expected) => {
+    await using node = nodeWithService('ExecStart=/a\nExecStopPost=/after');
     node.processes.ends('/after', {});
     await node.supervisor.start('a.service');
 
@@ -231,11 +235,11 @@ describe('service termination', () => {
     await node.pass(0);
 
     const { SERVICE_RESULT, EXIT_CODE, EXIT_STATUS } = node.processes.environmentOf('/after');
-    expect([SERVICE_RESULT, EXIT_CODE, EXIT_STATUS].join(' ')).toBe(told);
+    expect([SERVICE_RESULT, EXIT_CODE, EXIT_STATUS].join(' ')).toBe(expected);
   });
 
   it('fails a oneshot that is killed by SIGTERM, and honors RestartPreventExitStatus=', async () => {
-    await using node = world(
+    await using node = nodeWithService(
       'Type=oneshot\nRestart=on-failure\nRestartPreventExitStatus=SIGTERM\nExecStart=/a',
     );
     const start = node.supervisor.start('a.service');
@@ -248,7 +252,7 @@ describe('service termination', () => {
   });
 
   it('kills and fails the service after RuntimeMaxSec=', async () => {
-    await using node = world('RuntimeMaxSec=1h\nExecStart=/a');
+    await using node = nodeWithService('RuntimeMaxSec=1h\nExecStart=/a');
     await node.supervisor.start('a.service');
 
     await node.pass(3_600_000);
@@ -259,7 +263,7 @@ describe('service termination', () => {
   });
 
   it('sends SIGHUP with SendSIGHUP=, and FinalKillSignal= after the timeout', async () => {
-    await using node = world(
+    await using node = nodeWithService(
       'SendSIGHUP=yes\nFinalKillSignal=QUIT\nTimeoutStopSec=2\nExecStart=/a',
     );
     node.processes.ignoresTerm('/a');
@@ -275,7 +279,7 @@ describe('service termination', () => {
   });
 
   it("signals processes that have left the service's group", async () => {
-    await using node = world('ExecStart=/a\nExecStartPost=/b');
+    await using node = nodeWithService('ExecStart=/a\nExecStartPost=/b');
     node.processes.forks('/b', '/stray');
     await node.supervisor.start('a.service');
 

@@ -8,13 +8,13 @@ it('restarts a service until its EnvironmentFile= exists', async () => {
   await using node = serviceNode(lines);
   await node.supervisor.start('a.service');
   await node.clock.advance(2_000);
-  const before = await node.subStateOf('a.service');
+  const stateBefore = await node.subStateOf('a.service');
   node.put('run/late', 'A=1\n');
 
   await node.clock.advance(2_000);
   await settled();
 
-  expect(before).toBe('activating auto-restart');
+  expect(stateBefore).toBe('activating auto-restart');
   expect(await node.subStateOf('a.service')).toBe('active running');
   expect(node.processes.environmentOf('/a')['A']).toBe('1');
 });
@@ -30,7 +30,7 @@ describe('failures before the program runs', () => {
     ['ExecStart=/a\nWorkingDirectory=/none\nRestartForceExitStatus=200', 'exit-code', '+++++'],
     // A restart cannot fix an unknown specifier.
     ['ExecStart=/a %z', 'resources', '-----'],
-  ])('fails %j with the result %s and applies Restart=', async (lines, result, wanted) => {
+  ])('fails %j with the result %s and applies Restart=', async (lines, result, expected) => {
     const policies = ['always', 'on-failure', 'on-abnormal', 'on-abort', 'no'];
     const marks = policies.map(async (policy) => {
       await using node = serviceNode(`${lines}\nRestart=${policy}`);
@@ -41,7 +41,7 @@ describe('failures before the program runs', () => {
       return state?.subState === 'auto-restart' ? '+' : '-';
     });
 
-    expect((await Promise.all(marks)).join('')).toBe(wanted);
+    expect((await Promise.all(marks)).join('')).toBe(expected);
   });
 
   it('continues if the failing command is allowed to fail', async () => {

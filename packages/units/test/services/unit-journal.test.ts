@@ -2,19 +2,19 @@
 import { expect, it } from 'vitest';
 import { nodeRoot, serviceNode, settled } from '../node-root.js';
 
-function world(service: string) {
+function nodeWithService(service: string) {
   const node = serviceNode(service);
-  const said = () =>
+  const logEntries = () =>
     node
       .logOf('a.service')
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
-  return Object.assign(node, { said, words: () => said().map(({ msg }) => msg) });
+  return Object.assign(node, { said: logEntries, words: () => logEntries().map(({ msg }) => msg) });
 }
 
 it('logs the start and finish of a silent oneshot, with a timestamp', async () => {
-  await using node = world('Type=oneshot\nExecStart=/a');
+  await using node = nodeWithService('Type=oneshot\nExecStart=/a');
   node.processes.ends('/a', {});
 
   await node.supervisor.start('a.service');
@@ -37,22 +37,22 @@ it.each([
     'Control',
     'code=exited, status=2/INVALIDARGUMENT',
   ],
-] as const)("logs a oneshot's failure by %s", async (_how, exit, kind, words) => {
+] as const)("logs a oneshot's failure by %s", async (_label, exit, kind, expectedStatus) => {
   const option = kind === 'Main' ? '' : 'ExecStartPre=/a\n';
-  await using node = world(`Type=oneshot\n${option}ExecStart=/a`);
+  await using node = nodeWithService(`Type=oneshot\n${option}ExecStart=/a`);
   node.processes.ends('/a', exit);
 
   await node.supervisor.start('a.service');
 
   expect(node.words()).toEqual([
     'Starting a.service...',
-    `a.service: ${kind} process exited, ${words}`,
+    `a.service: ${kind} process exited, ${expectedStatus}`,
   ]);
   expect(node.said()[1]).toMatchObject({ level: 'warn' });
 });
 
 it('logs the start, spontaneous exit and stop of a long-running service', async () => {
-  await using node = world('ExecStart=/a');
+  await using node = nodeWithService('ExecStart=/a');
 
   await node.supervisor.start('a.service');
   node.processes.end('/a', {});
@@ -69,21 +69,21 @@ it('logs the start, spontaneous exit and stop of a long-running service', async 
 });
 
 it('logs the result and reason when a service cannot start or times out', async () => {
-  await using none = world('ExecStart=/missing/program');
-  await using late = world('Type=notify\nTimeoutStartSec=1\nExecStart=/own/server');
+  await using missingProgramNode = nodeWithService('ExecStart=/missing/program');
+  await using slowNode = nodeWithService('Type=notify\nTimeoutStartSec=1\nExecStart=/own/server');
 
-  await none.supervisor.start('a.service');
-  const start = late.supervisor.start('a.service');
-  await late.clock.advance(1_000);
+  await missingProgramNode.supervisor.start('a.service');
+  const start = slowNode.supervisor.start('a.service');
+  await slowNode.clock.advance(1_000);
   await start;
 
-  expect(none.said()).toMatchObject([
+  expect(missingProgramNode.said()).toMatchObject([
     {
       msg: 'a.service: Main process exited, code=exited, status=203/EXEC',
       reason: expect.stringContaining('/missing/program does not exist on the node') as string,
     },
   ]);
-  expect(late.said()).toMatchObject([
+  expect(slowNode.said()).toMatchObject([
     { msg: 'a.service: Main process exited, code=killed, status=15/TERM' },
     { msg: "a.service: Failed with result 'timeout'.", reason: 'not ready in time' },
   ]);

@@ -10,7 +10,7 @@ import type { FakeNode } from '../node-root.js';
  * Creates a node with a oneshot for each name, with the given [Unit] lines, and an etcd2.service
  * that signals readiness.
  */
-function world(units: Readonly<Record<string, string>>): FakeNode {
+function nodeWithOneshots(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
     node.unit(
@@ -22,37 +22,37 @@ function world(units: Readonly<Record<string, string>>): FakeNode {
   return node;
 }
 
-const store = 'etcd2.service';
+const etcdUnit = 'etcd2.service';
 
 function boot(node: FakeNode, commands: readonly UnitCommand[]): Promise<void> {
-  return node.supervisor.boot(commands, { wanted: [store], urgent: store });
+  return node.supervisor.boot(commands, { wanted: [etcdUnit], urgent: etcdUnit });
 }
 
-function starts(...names: string[]): UnitCommand[] {
+function startCommands(...names: string[]): UnitCommand[] {
   return names.map((name) => ({ command: 'start', unit: `${name}.service` }));
 }
 
 describe('cloud-config commands at boot', () => {
   it('runs them one after another, even if one fails or a target wants the unit', async () => {
-    await using node = world({ a: '', b: '', c: '' });
+    await using node = nodeWithOneshots({ a: '', b: '', c: '' });
     await node.supervisor.enable('c.service', { runtime: false });
 
-    const booted = boot(node, starts('a', 'b', 'c', 'etcd2'));
-    const seen: string[][] = [];
+    const booted = boot(node, startCommands('a', 'b', 'c', 'etcd2'));
+    const snapshots: string[][] = [];
     for (const [name, code] of [
       ['a', 0],
       ['b', 1],
       ['c', 0],
     ] as const) {
       await node.clock.advance(0);
-      seen.push([...node.processes.events]);
+      snapshots.push([...node.processes.events]);
       node.processes.end(`/${name}`, { code });
     }
     await node.clock.advance(0);
     node.processes.ready('/own/server');
     await booted;
 
-    expect(seen.map((events) => events.at(-1))).toEqual(['start /a', 'start /b', 'start /c']);
+    expect(snapshots.map((events) => events.at(-1))).toEqual(['start /a', 'start /b', 'start /c']);
     expect(node.processes.events).toEqual([
       'start /a',
       'start /b',
@@ -62,11 +62,11 @@ describe('cloud-config commands at boot', () => {
   });
 
   it('waits for etcd if After= says so, regardless of its position in the list', async () => {
-    await using node = world({ a: 'After=etcd2.service', b: '' });
+    await using node = nodeWithOneshots({ a: 'After=etcd2.service', b: '' });
 
-    const booted = boot(node, starts('a', 'b', 'etcd2'));
+    const booted = boot(node, startCommands('a', 'b', 'etcd2'));
     await node.clock.advance(0);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     const reason = node.reasonOf('a.service');
     node.processes.ready('/own/server');
     await node.clock.advance(0);
@@ -76,34 +76,34 @@ describe('cloud-config commands at boot', () => {
     }
     await booted;
 
-    expect(before).toEqual(['start /own/server']);
+    expect(eventsBefore).toEqual(['start /own/server']);
     expect(reason).toBe('waiting for etcd2.service');
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
   it("starts a queued unit immediately if an earlier unit's script requests it", async () => {
-    await using node = world({ a: '', b: '' });
+    await using node = nodeWithOneshots({ a: '', b: '' });
 
-    const booted = boot(node, starts('etcd2', 'a', 'b'));
+    const booted = boot(node, startCommands('etcd2', 'a', 'b'));
     await node.clock.advance(0);
     node.processes.ready('/own/server');
     await node.clock.advance(0);
-    const asked = node.supervisor.command('start', 'b.service');
+    const job = node.supervisor.command('start', 'b.service');
     await node.clock.advance(0);
     for (const name of ['b', 'a']) node.processes.end(`/${name}`, {});
 
-    expect(await asked).toBe('done');
+    expect(await job).toBe('done');
     await booted;
     expect(node.processes.events.slice(1)).toEqual(['start /a', 'start /b']);
   });
 
   it('keeps a stopped unit down, and starts a unit that is named twice only once', async () => {
-    await using node = world({ a: '', b: '' });
+    await using node = nodeWithOneshots({ a: '', b: '' });
     await node.supervisor.enable('a.service', { runtime: false });
     for (const path of ['/a', '/b']) node.processes.ends(path, {});
 
     const booted = boot(node, [
-      ...starts('b', 'etcd2'),
+      ...startCommands('b', 'etcd2'),
       { command: 'restart', unit: 'b.service' },
       { command: 'stop', unit: 'a.service' },
     ]);
@@ -120,8 +120,8 @@ describe('a boot without options', () => {
     ['starts etcd if a cloud-config configures it', '20-cloudinit.conf', ['/own/server']],
     ['does not start etcd otherwise', '10-other.conf', []],
   ])('%s', async (_, dropIn, started) => {
-    await using node = world({});
-    node.unit(`${store}.d/${dropIn}`, '[Service]\n');
+    await using node = nodeWithOneshots({});
+    node.unit(`${etcdUnit}.d/${dropIn}`, '[Service]\n');
 
     const booted = node.supervisor.boot();
     await node.clock.advance(0);
@@ -133,7 +133,7 @@ describe('a boot without options', () => {
 });
 
 it('starts locksmithd at boot if a cloud-config configures it and does not stop it', async () => {
-  await using node = world({ locksmithd: '' });
+  await using node = nodeWithOneshots({ locksmithd: '' });
   node.unit('locksmithd.service.d/20-cloudinit.conf', '[Service]\n');
   node.processes.ends('/locksmithd', {});
 
@@ -146,11 +146,11 @@ it('starts locksmithd at boot if a cloud-config configures it and does not stop 
 
 describe('a hanging job', () => {
   it('stops delaying etcd and the boot after a timeout', async () => {
-    await using node = world({ hangs: '', later: '' });
+    await using node = nodeWithOneshots({ hangs: '', later: '' });
 
-    const booted = boot(node, starts('hangs', 'etcd2', 'later'));
+    const booted = boot(node, startCommands('hangs', 'etcd2', 'later'));
     await node.clock.advance(9_999);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.clock.advance(1);
     node.processes.ready('/own/server');
     await node.clock.advance(0);
@@ -158,7 +158,7 @@ describe('a hanging job', () => {
     await node.clock.advance(10_000);
     await booted;
 
-    expect(before).toEqual(['start /hangs']);
+    expect(eventsBefore).toEqual(['start /hangs']);
     expect(node.processes.events).toEqual(['start /hangs', 'start /own/server', 'start /later']);
     expect(node.stateOf('hangs.service')).toBe('activating');
     expect(node.log.lines).toContainEqual(
@@ -167,9 +167,9 @@ describe('a hanging job', () => {
   });
 
   it('is canceled along with the jobs after it when the node is killed', async () => {
-    await using node = world({ hangs: '', later: 'After=hangs.service' });
+    await using node = nodeWithOneshots({ hangs: '', later: 'After=hangs.service' });
 
-    const booted = boot(node, starts('etcd2', 'hangs', 'later'));
+    const booted = boot(node, startCommands('etcd2', 'hangs', 'later'));
     await node.clock.advance(0);
     node.processes.ready('/own/server');
     await node.clock.advance(0);
@@ -181,7 +181,7 @@ describe('a hanging job', () => {
   });
 
   it('is canceled by a stop, which unblocks the jobs after it', async () => {
-    await using node = world({ hangs: '', later: 'After=hangs.service' });
+    await using node = nodeWithOneshots({ hangs: '', later: 'After=hangs.service' });
 
     const first = node.supervisor.start('hangs.service');
     const second = node.supervisor.start('later.service');
@@ -195,22 +195,22 @@ describe('a hanging job', () => {
 
 describe('the job queue', () => {
   it('orders jobs from separate starts by both After= and Before=', async () => {
-    await using node = world({ a: '', b: 'After=a.service', c: 'Before=b.service' });
+    await using node = nodeWithOneshots({ a: '', b: 'After=a.service', c: 'Before=b.service' });
 
     const jobs = ['a', 'c', 'b'].map((name) => node.supervisor.start(`${name}.service`));
     await node.clock.advance(0);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     for (const name of ['a', 'c']) node.processes.end(`/${name}`, {});
     await node.clock.advance(0);
     node.processes.end('/b', {});
 
     expect(await Promise.all(jobs)).toEqual(['done', 'done', 'done']);
-    expect(before).toEqual(['start /a', 'start /c']);
+    expect(eventsBefore).toEqual(['start /a', 'start /c']);
     expect(node.processes.events.at(-1)).toBe('start /b');
   });
 
   it('checks a condition only when the job runs, after earlier units may have created its file', async () => {
-    await using node = world({ a: '', b: 'After=a.service\nConditionPathExists=/made' });
+    await using node = nodeWithOneshots({ a: '', b: 'After=a.service\nConditionPathExists=/made' });
 
     const jobs = ['a', 'b'].map((name) => node.supervisor.start(`${name}.service`));
     await node.clock.advance(0);
@@ -223,7 +223,7 @@ describe('the job queue', () => {
   });
 
   it('expands specifiers in dependency names', async () => {
-    await using node = world({});
+    await using node = nodeWithOneshots({});
     node.unit('web@.service', '[Service]\nExecStart=/web\n');
     node.unit(
       'side@.service',
@@ -243,7 +243,7 @@ describe('the job queue', () => {
 });
 
 it('forgets units of the previous boot whose files are gone', async () => {
-  await using node = world({ kept: '' });
+  await using node = nodeWithOneshots({ kept: '' });
   for (const name of ['gone', 'kept']) node.processes.ends(`/${name}`, {});
   node.put('run/fleet/units/gone.service', '[Service]\nType=oneshot\nExecStart=/gone\n');
   await node.supervisor.start('gone.service');

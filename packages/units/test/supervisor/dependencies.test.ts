@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { fakeNode, settled } from '../node-root.js';
 import type { FakeNode } from '../node-root.js';
 
-function world(units: Readonly<Record<string, string>>): FakeNode {
+function nodeWithServices(units: Readonly<Record<string, string>>): FakeNode {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
     node.unit(`${name}.service`, `[Unit]\n${text}\n[Service]\nExecStart=/${name}\n`);
@@ -13,7 +13,7 @@ function world(units: Readonly<Record<string, string>>): FakeNode {
 
 describe('starting a unit', () => {
   it('starts its required and wanted units in order', async () => {
-    await using node = world({
+    await using node = nodeWithServices({
       a: 'Requires=b.service\nWants=c.service none.service\nAfter=b.service',
       b: 'After=c.service',
       c: '',
@@ -31,7 +31,9 @@ describe('starting a unit', () => {
   });
 
   it('treats a required target without a file as active', async () => {
-    await using node = world({ a: 'Requires=network-online.target\nAfter=network-online.target' });
+    await using node = nodeWithServices({
+      a: 'Requires=network-online.target\nAfter=network-online.target',
+    });
 
     expect(await node.supervisor.start('a.service')).toBe('done');
   });
@@ -46,7 +48,7 @@ describe('starting a unit', () => {
     ],
     ['Requires=broken.service', 'dependency', 'it needs broken.service, which failed: '],
   ])('fails if a required unit is missing or fails: %j', async (text, result, reason) => {
-    await using node = world({ a: text });
+    await using node = nodeWithServices({ a: text });
     node.unit('bad.service', '[Service]\nExecStartPre=/fails\nExecStart=/x\n');
     node.unit('broken.service', '[Service]\nExecStart=x\n');
     node.processes.ends('/fails', { code: 1 });
@@ -58,7 +60,7 @@ describe('starting a unit', () => {
   });
 
   it('breaks an ordering cycle with a warning', async () => {
-    await using node = world({
+    await using node = nodeWithServices({
       a: 'Wants=b.service\nAfter=b.service',
       b: 'After=a.service',
     });
@@ -75,7 +77,7 @@ describe('stopping units', () => {
   it.each(['Requires', 'BindsTo', 'PartOf'])(
     'first stops the units that name the stopped one in %s=',
     async (option) => {
-      await using node = world({ a: '', b: `${option}=a.service`, c: '' });
+      await using node = nodeWithServices({ a: '', b: `${option}=a.service`, c: '' });
       for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
       await node.supervisor.stop('a.service');
@@ -86,7 +88,7 @@ describe('stopping units', () => {
   );
 
   it('stops units that depend on each other without looping', async () => {
-    await using node = world({ a: 'BindsTo=b.service', b: 'BindsTo=a.service' });
+    await using node = nodeWithServices({ a: 'BindsTo=b.service', b: 'BindsTo=a.service' });
     await node.supervisor.start('a.service');
 
     await node.supervisor.stop('a.service');
@@ -98,7 +100,7 @@ describe('stopping units', () => {
   });
 
   it('stops BindsTo= units when their dependency exits by itself', async () => {
-    await using node = world({ a: '', b: 'BindsTo=a.service', c: 'Requires=a.service' });
+    await using node = nodeWithServices({ a: '', b: 'BindsTo=a.service', c: 'Requires=a.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
     node.processes.end('/a', { code: 1 });
@@ -112,7 +114,7 @@ describe('stopping units', () => {
   });
 
   it('restarts the dependent units along with a restarted unit', async () => {
-    await using node = world({
+    await using node = nodeWithServices({
       a: '',
       b: 'PartOf=a.service\nAfter=a.service',
       c: 'Requires=b.service\nAfter=b.service',
@@ -133,7 +135,7 @@ describe('stopping units', () => {
   });
 
   it('stops all units in reverse order with stopAll', async () => {
-    await using node = world({ a: '', b: 'After=a.service', c: 'After=b.service' });
+    await using node = nodeWithServices({ a: '', b: 'After=a.service', c: 'After=b.service' });
     for (const name of ['a', 'b', 'c']) await node.supervisor.start(`${name}.service`);
 
     await node.supervisor.stopAll();
@@ -142,15 +144,15 @@ describe('stopping units', () => {
   });
 
   it('cancels starts while stopAll is in progress', async () => {
-    await using node = world({ a: 'OnFailure=b.service', b: '' });
+    await using node = nodeWithServices({ a: 'OnFailure=b.service', b: '' });
     await node.supervisor.start('a.service');
 
-    const down = node.supervisor.stopAll();
+    const stopping = node.supervisor.stopAll();
     const results = await Promise.all([
       node.supervisor.start('b.service'),
       node.supervisor.restart('a.service'),
     ]);
-    await down;
+    await stopping;
 
     expect(results).toEqual(['canceled', 'canceled']);
     expect(node.processes.events).toEqual(['start /a', 'SIGTERM /a']);
@@ -163,7 +165,7 @@ describe('conflicts and automatic starts', () => {
     ['Conflicts=b.service', ''],
     ['', 'Conflicts=a.service'],
   ])('stops a conflicting unit before the start (%j, %j)', async (a, b) => {
-    await using node = world({ a, b });
+    await using node = nodeWithServices({ a, b });
     await node.supervisor.start('b.service');
 
     await node.supervisor.start('a.service');
@@ -172,7 +174,7 @@ describe('conflicts and automatic starts', () => {
   });
 
   it('starts the OnFailure= unit when a unit fails', async () => {
-    await using node = world({ a: 'OnFailure=b.service', b: '' });
+    await using node = nodeWithServices({ a: 'OnFailure=b.service', b: '' });
     await node.supervisor.start('a.service');
 
     node.processes.end('/a', { code: 1 });
@@ -182,7 +184,7 @@ describe('conflicts and automatic starts', () => {
   });
 
   it('boots the units wanted by multi-user.target or by the caller', async () => {
-    await using node = world({ a: '', b: '', c: '' });
+    await using node = nodeWithServices({ a: '', b: '', c: '' });
     node.unit('a.service.d/x.conf', '[Install]\nWantedBy=multi-user.target\n');
     await node.supervisor.enable('a.service', { runtime: true });
 
@@ -203,7 +205,7 @@ describe('systemctl commands', () => {
     ['reload-or-try-restart', [], 'done'],
     ['jump', [], 'skipped'],
   ])('handles %s on an inactive unit', async (command, events, result) => {
-    await using node = world({ a: '' });
+    await using node = nodeWithServices({ a: '' });
 
     expect(await node.supervisor.command(command, 'a.service')).toBe(result);
     expect(node.processes.events).toEqual(events);
@@ -218,7 +220,7 @@ describe('systemctl commands', () => {
     ['reload-or-restart', ['start /reload']],
     ['reload-or-try-restart', ['start /reload']],
   ])('handles %s on an active unit', async (command, events) => {
-    await using node = world({ a: '' });
+    await using node = nodeWithServices({ a: '' });
     node.unit('a.service.d/1.conf', '[Service]\nExecReload=/reload\n');
     node.processes.ends('/reload', {});
     await node.supervisor.start('a.service');

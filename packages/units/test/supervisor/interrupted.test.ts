@@ -74,21 +74,23 @@ describe('killAll', () => {
     ['ExecStop=/one\nExecStop=/two', 'stop'],
     ['ExecStopPost=/one', 'stop'],
     ['ExecStopPost=/one', 'end'],
-  ])("starts no further command of %j after the service's %s", async (lines, what) => {
+  ])("starts no further command of %j after the service's %s", async (lines, phase) => {
     await using node = serviceNode(`ExecStart=/a\n${lines}`);
     node.processes.ignoresTerm('/a');
     node.processes.ignoresTerm('/child');
     await node.supervisor.start('a.service');
     node.processes.startBeside('/a', '/child');
-    if (what === 'stop') void node.supervisor.stop('a.service');
+    if (phase === 'stop') void node.supervisor.stop('a.service');
     else node.processes.end('/a', {});
     await node.clock.advance(0);
-    const before = node.processes.events.filter((one) => one.startsWith('start'));
+    const startsBefore = node.processes.events.filter((event) => event.startsWith('start'));
 
     await node.supervisor.killAll();
     await node.clock.advance(60_000);
 
-    expect(node.processes.events.filter((one) => one.startsWith('start'))).toEqual(before);
+    expect(node.processes.events.filter((event) => event.startsWith('start'))).toEqual(
+      startsBefore,
+    );
     expect(node.stateOf('a.service')).toBe('inactive');
   });
 });
@@ -133,10 +135,10 @@ it.each([
 
   expect(await node.subStateOf('a.service')).toBe(state);
   expect(node.processes.events.at(-1)).toBe(exit.code > 0 ? 'start /a' : 'SIGSTOP /a');
-  const before = node.processes.events.length;
+  const countBefore = node.processes.events.length;
   await node.clock.advance(200);
-  const after = node.processes.events.slice(before);
-  expect(after).toEqual([exit.code > 0 ? 'start /a' : 'SIGABRT /a']);
+  const newEvents = node.processes.events.slice(countBefore);
+  expect(newEvents).toEqual([exit.code > 0 ? 'start /a' : 'SIGABRT /a']);
 });
 
 it('fails a reload that exceeds TimeoutStartSec=, and keeps the service running', async () => {

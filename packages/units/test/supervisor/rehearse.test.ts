@@ -3,26 +3,26 @@ import { expect, it } from 'vitest';
 import { rehearseBoot } from '../../src/supervisor/rehearse.js';
 import { fakeNode, plainMapping } from '../node-root.js';
 
-const main = '[Service]\nExecStart=/main\n';
+const serviceSection = '[Service]\nExecStart=/main\n';
 const units: Readonly<Record<string, string>> = {
-  'plain.service': main,
-  'limited.service': `${main}MemoryMax=1G\n`,
+  'plain.service': serviceSection,
+  'limited.service': `${serviceSection}MemoryMax=1G\n`,
   'docker-user.service': '[Service]\nExecStart=/usr/bin/docker run x\n',
-  'needs-docker.service': `[Unit]\nRequires=docker.service\nAfter=docker.service\n${main}`,
-  'needs-user.service': `[Unit]\nRequires=docker-user.service\nAfter=docker-user.service\n${main}`,
-  'after-chain.service': `[Unit]\nRequires=needs-user.service\nAfter=needs-user.service\n${main}`,
-  'needs-nothing.service': `[Unit]\nRequires=absent.service\n${main}`,
-  'unmet.service': `[Unit]\nConditionPathExists=/nowhere\n${main}`,
-  'needs-unmet.service': `[Unit]\nRequires=unmet.service\nAfter=unmet.service\n${main}`,
-  'asserts.service': `[Unit]\nAssertPathExists=/nowhere\n${main}`,
+  'needs-docker.service': `[Unit]\nRequires=docker.service\nAfter=docker.service\n${serviceSection}`,
+  'needs-user.service': `[Unit]\nRequires=docker-user.service\nAfter=docker-user.service\n${serviceSection}`,
+  'after-chain.service': `[Unit]\nRequires=needs-user.service\nAfter=needs-user.service\n${serviceSection}`,
+  'needs-nothing.service': `[Unit]\nRequires=absent.service\n${serviceSection}`,
+  'unmet.service': `[Unit]\nConditionPathExists=/nowhere\n${serviceSection}`,
+  'needs-unmet.service': `[Unit]\nRequires=unmet.service\nAfter=unmet.service\n${serviceSection}`,
+  'asserts.service': `[Unit]\nAssertPathExists=/nowhere\n${serviceSection}`,
   'broken.service': '[Service]\nExecStart=relative\n',
-  'lonely.service': `[Unit]\nRequisite=absent.service\n${main}`,
+  'lonely.service': `[Unit]\nRequisite=absent.service\n${serviceSection}`,
   'data.mount': '[Mount]\nWhat=/dev/x\nWhere=/data\n',
   'ssh.socket': '[Socket]\nListenStream=22\nAccept=yes\n',
   'idle.timer': '[Timer]\nOnBootSec=1h\nUnit=plain.service\n',
   'lost.timer': '[Timer]\nOnBootSec=1h\n',
-  'circle-a.service': `[Unit]\nRequires=circle-b.service\nAfter=circle-b.service\n${main}`,
-  'circle-b.service': `[Unit]\nRequires=circle-a.service\nAfter=circle-a.service\n${main}`,
+  'circle-a.service': `[Unit]\nRequires=circle-b.service\nAfter=circle-b.service\n${serviceSection}`,
+  'circle-b.service': `[Unit]\nRequires=circle-a.service\nAfter=circle-a.service\n${serviceSection}`,
 };
 
 it('predicts every way in which a unit starts, is skipped or fails', async () => {
@@ -33,18 +33,20 @@ it('predicts every way in which a unit starts, is skipped or fails', async () =>
   }));
   node.unit('masked.service', '');
 
-  const told = rehearseBoot({ root: node.path, mapping: plainMapping }, commands);
+  const predicted = rehearseBoot({ root: node.path, mapping: plainMapping }, commands);
   const booted = node.supervisor.boot(commands);
   for (let i = 0; i < 20; i += 1) await node.clock.advance(0);
   await booted;
 
-  const became = node.supervisor.units().map(({ name, state, reason = '', warnings = [] }) => ({
+  const actual = node.supervisor.units().map(({ name, state, reason = '', warnings = [] }) => ({
     name,
     ...(state === 'active' ? { state: 'starts' } : { state, reason }),
     warnings,
   }));
   const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
     a.name < b.name ? -1 : 1;
-  expect([...told].sort(byName)).toEqual(became.sort(byName));
-  expect(new Set(told.map(({ state }) => state))).toEqual(new Set(['starts', 'skipped', 'failed']));
+  expect([...predicted].sort(byName)).toEqual(actual.sort(byName));
+  expect(new Set(predicted.map(({ state }) => state))).toEqual(
+    new Set(['starts', 'skipped', 'failed']),
+  );
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { fakeNode, settled } from '../node-root.js';
 
-function world(units: Readonly<Record<string, string>>) {
+function nodeWithServices(units: Readonly<Record<string, string>>) {
   const node = fakeNode();
   for (const [name, text] of Object.entries(units)) {
     const service = `[Service]\nExecStart=/${name}\nExecReload=/reload-${name}\n`;
@@ -16,7 +16,7 @@ function world(units: Readonly<Record<string, string>>) {
 }
 
 it('fails a start if the Requisite= unit is inactive, without starting that unit', async () => {
-  await using node = world({ b: '', a: 'Requisite=b.service' });
+  await using node = nodeWithServices({ b: '', a: 'Requisite=b.service' });
 
   expect(await node.supervisor.start('a.service')).toBe('dependency');
   expect(node.reasonOf('a.service')).toBe('b.service is not active, but Requisite= requires it');
@@ -31,7 +31,7 @@ describe('stop propagation', () => {
     ['BindTo=a.service', ''],
     ['', 'PropagatesStopTo=b.service'],
   ])('stops b with a, given %j in b and %j in a', async (b, a) => {
-    await using node = world({ a, b });
+    await using node = nodeWithServices({ a, b });
     await node.startAll();
 
     await node.supervisor.stop('a.service');
@@ -40,7 +40,7 @@ describe('stop propagation', () => {
   });
 
   it('stops a StopWhenUnneeded= unit once the last unit that needs it has stopped', async () => {
-    await using node = world({
+    await using node = nodeWithServices({
       a: 'StopWhenUnneeded=yes',
       b: 'Wants=a.service',
       c: 'Requires=a.service',
@@ -49,11 +49,11 @@ describe('stop propagation', () => {
 
     await node.supervisor.stop('b.service');
     await settled();
-    const before = node.stateOf('a.service');
+    const stateBefore = node.stateOf('a.service');
     await node.supervisor.stop('c.service');
     await settled();
 
-    expect([before, node.stateOf('a.service')]).toEqual(['active', 'inactive']);
+    expect([stateBefore, node.stateOf('a.service')]).toEqual(['active', 'inactive']);
   });
 });
 
@@ -61,7 +61,7 @@ it.each([
   ['PropagatesReloadTo=b.service', ''],
   ['', 'ReloadPropagatedFrom=a.service'],
 ])('propagates a reload from a to b, given %j in a and %j in b', async (a, b) => {
-  await using node = world({ a, b });
+  await using node = nodeWithServices({ a, b });
   await node.startAll();
 
   expect(await node.supervisor.command('reload', 'a.service')).toBe('done');
@@ -69,7 +69,11 @@ it.each([
 });
 
 it('starts the OnSuccess= unit after a clean exit', async () => {
-  await using node = world({ a: 'OnSuccess=b.service\nOnFailure=c.service', b: '', c: '' });
+  await using node = nodeWithServices({
+    a: 'OnSuccess=b.service\nOnFailure=c.service',
+    b: '',
+    c: '',
+  });
   await node.supervisor.start('a.service');
 
   node.processes.end('/a', {});
@@ -79,22 +83,22 @@ it('starts the OnSuccess= unit after a clean exit', async () => {
 });
 
 it('allows only dependencies to start or stop a unit with RefuseManualStart= and RefuseManualStop=', async () => {
-  await using node = world({
+  await using node = nodeWithServices({
     a: 'RefuseManualStart=yes\nRefuseManualStop=yes',
     b: 'Requires=a.service\nAfter=a.service',
   });
   const { manager } = node.supervisor;
-  const refused = /Operation refused, unit a.service may be requested by dependency only/;
+  const refusedPattern = /Operation refused, unit a.service may be requested by dependency only/;
 
-  await expect(manager.start('a.service')).rejects.toThrow(refused);
-  await expect(manager.command('start', 'a.service')).rejects.toThrow(refused);
+  await expect(manager.start('a.service')).rejects.toThrow(refusedPattern);
+  await expect(manager.command('start', 'a.service')).rejects.toThrow(refusedPattern);
   expect(await manager.command('start', 'b.service')).toBe('done');
-  await expect(manager.stop('a.service')).rejects.toThrow(refused);
+  await expect(manager.stop('a.service')).rejects.toThrow(refusedPattern);
   expect(node.stateOf('a.service')).toBe('active');
 });
 
 it('resolves an Alias= name in commands, dependencies and status queries', async () => {
-  await using node = world({ a: '', b: 'Requires=other.service\nAfter=other.service' });
+  await using node = nodeWithServices({ a: '', b: 'Requires=other.service\nAfter=other.service' });
   node.unit('a.service.d/1.conf', '[Install]\nAlias=other.service\n');
   await node.supervisor.enable('a.service', { runtime: false });
 

@@ -32,7 +32,7 @@ describe("the supervisor's unit manager", () => {
 
   it("reports every phase of a service's lifecycle with systemd's state names", async () => {
     await using node = fakeNode();
-    const told: string[] = [];
+    const states: string[] = [];
     node.unit(
       'a.service',
       '[Service]\nExecStartPre=/pre\nExecStart=/main\nExecStartPost=/post\nExecReload=/reload\n' +
@@ -41,7 +41,9 @@ describe("the supervisor's unit manager", () => {
     for (const path of ['/pre', '/post', '/reload', '/stop']) node.processes.ends(path, {});
     node.processes.ignoresTerm('/main');
     const { manager } = node.supervisor;
-    const end = manager.onChange((unit) => told.push(`${unit.activeState}/${unit.subState}`));
+    const unsubscribe = manager.onChange((unit) =>
+      states.push(`${unit.activeState}/${unit.subState}`),
+    );
 
     await node.supervisor.start('a.service');
     await manager.command('reload', 'a.service');
@@ -49,9 +51,9 @@ describe("the supervisor's unit manager", () => {
     await node.clock.advance(100);
     await manager.stop('a.service');
     await node.clock.advance(5_000);
-    end();
+    unsubscribe();
 
-    expect(told).toEqual([
+    expect(states).toEqual([
       'activating/start-pre',
       'activating/start',
       'activating/start-post',
@@ -160,8 +162,8 @@ describe("the supervisor's unit manager", () => {
     await manager.unload('a.service');
 
     expect(links).toEqual(['b.service', 'multi-user.target.wants']);
-    const left = readdirSync(join(node.path, 'run'), { recursive: true, withFileTypes: true });
-    expect(left.filter((entry) => !entry.isDirectory())).toEqual([]);
+    const remaining = readdirSync(join(node.path, 'run'), { recursive: true, withFileTypes: true });
+    expect(remaining.filter((entry) => !entry.isDirectory())).toEqual([]);
     expect(node.supervisor.units()).toEqual([]);
   });
 });

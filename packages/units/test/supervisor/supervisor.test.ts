@@ -42,10 +42,10 @@ describe('starting a service', () => {
 
     const start = node.supervisor.start('a.service');
     await node.clock.advance(6_999);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.clock.advance(1);
 
-    expect(before).toEqual(['start /hangs']);
+    expect(eventsBefore).toEqual(['start /hangs']);
     expect(await start).toBe('timeout');
     expect(node.processes.events).toEqual(['start /hangs', 'SIGTERM /hangs']);
     expect(node.stateOf('a.service')).toBe('failed');
@@ -56,11 +56,11 @@ describe('starting a service', () => {
 
     const start = node.supervisor.start('a.service');
     await settled();
-    const before = node.stateOf('a.service');
+    const stateBefore = node.stateOf('a.service');
     node.processes.ready('/own/server');
 
     expect(await start).toBe('done');
-    expect([before, node.stateOf('a.service')]).toEqual(['activating', 'active']);
+    expect([stateBefore, node.stateOf('a.service')]).toEqual(['activating', 'active']);
     expect(node.processes.environmentOf('/own/server')['CORRAL_HELD_PIPE']).toBe('3');
   });
 
@@ -139,12 +139,12 @@ describe('a service that exits', () => {
     await settled();
     const [reason, detail] = [node.reasonOf('a.service'), node.detailOf('a.service')];
     await node.clock.advance(1_999);
-    const early = node.processes.events.length;
+    const eventCountBefore = node.processes.events.length;
     await node.clock.advance(1);
     await settled();
 
     expect([reason, detail]).toEqual(['exited with 1; restarts in 2000 ms', 'restarting']);
-    expect([early, node.processes.events.length]).toEqual([1, 2]);
+    expect([eventCountBefore, node.processes.events.length]).toEqual([1, 2]);
     expect([node.stateOf('a.service'), node.detailOf('a.service')]).toEqual(['active', undefined]);
   });
 
@@ -155,13 +155,13 @@ describe('a service that exits', () => {
     await node.supervisor.start('a.service');
     await node.clock.advance(5_000);
     const reason = node.reasonOf('a.service');
-    const byHand = await node.supervisor.start('a.service');
+    const manualResult = await node.supervisor.start('a.service');
     await node.clock.advance(10_000);
     node.processes.ends('/main', { signal: 'SIGTERM' });
 
     expect(node.processes.events).toHaveLength(5);
     expect(reason).toBe('exited with 3; started too often (start limit hit)');
-    expect(byHand).toBe('failed');
+    expect(manualResult).toBe('failed');
     expect(node.stateOf('a.service')).toBe('failed');
   });
 
@@ -196,8 +196,8 @@ describe('a service that exits', () => {
     ['', { signal: 'SIGKILL' as const }, 'failed'],
     ['', { code: 5 }, 'failed'],
     ['RemainAfterExit=yes', { code: 0 }, 'active'],
-  ])('with %j and the exit %j becomes %s', async (more, exit, state) => {
-    await using node = serviceNode(`ExecStart=/main\n${more}`);
+  ])('with %j and the exit %j becomes %s', async (extraOption, exit, state) => {
+    await using node = serviceNode(`ExecStart=/main\n${extraOption}`);
     await node.supervisor.start('a.service');
 
     node.processes.end('/main', exit);
@@ -218,11 +218,11 @@ describe('stopping a service', () => {
 
     const stop = node.supervisor.stop('a.service');
     await node.clock.advance(4_999);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.clock.advance(1_000);
     await stop;
 
-    expect(before).toEqual(['start /main', 'start /stop', 'SIGINT /main']);
+    expect(eventsBefore).toEqual(['start /main', 'start /stop', 'SIGINT /main']);
     expect(node.processes.events.slice(3)).toEqual(['SIGKILL /main', 'start /after']);
     expect(node.stateOf('a.service')).toBe('failed');
     expect(node.reasonOf('a.service')).toContain('TimeoutStopSec=');
@@ -249,11 +249,11 @@ describe('stopping a service', () => {
     const stop = node.supervisor.stop('a.service');
     const start = node.supervisor.start('a.service');
     await node.clock.advance(4_999);
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.clock.advance(1_000);
     await stop;
 
-    expect(before).toEqual(['start /main', 'SIGTERM /main']);
+    expect(eventsBefore).toEqual(['start /main', 'SIGTERM /main']);
     expect(await start).toBe('done');
     expect(node.processes.events.slice(2)).toEqual(['SIGKILL /main', 'start /main']);
     expect(node.stateOf('a.service')).toBe('active');
@@ -280,11 +280,14 @@ describe('stopping a service', () => {
 
     const stop = node.supervisor.stopAll();
     await node.clock.advance(199_000);
-    const waited = { events: [...node.processes.events], stopping: node.supervisor.stopping };
+    const whileStopping = {
+      events: [...node.processes.events],
+      stopping: node.supervisor.stopping,
+    };
     await node.clock.advance(2_000);
 
-    expect(waited.events.filter((event) => event === 'SIGKILL /main')).toEqual([]);
-    expect(waited.stopping).toEqual(['a.service']);
+    expect(whileStopping.events.filter((event) => event === 'SIGKILL /main')).toEqual([]);
+    expect(whileStopping.stopping).toEqual(['a.service']);
     expect(await stop).toEqual(['a.service']);
   });
 
@@ -293,10 +296,10 @@ describe('stopping a service', () => {
     await node.supervisor.start('a.service');
 
     await node.supervisor.stop('a.service');
-    const before = [...node.processes.events];
+    const eventsBefore = [...node.processes.events];
     await node.supervisor.stopAll();
 
-    expect(before).toEqual(['start /main']);
+    expect(eventsBefore).toEqual(['start /main']);
     expect(node.processes.events).toEqual(['start /main', 'SIGKILL /main']);
   });
 });

@@ -5,24 +5,25 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { fakeNode } from '../node-root.js';
 
-const files = join(import.meta.dirname, 'files');
+const fixturesDir = join(import.meta.dirname, 'files');
 
-function world() {
+function nodeWithFixtureUnits() {
   const node = fakeNode();
-  for (const name of readdirSync(files)) node.unit(name, readFileSync(join(files, name), 'utf8'));
+  for (const name of readdirSync(fixturesDir))
+    node.unit(name, readFileSync(join(fixturesDir, name), 'utf8'));
   node.put('etc/environment', 'COREOS_PUBLIC_IPV4=10.0.0.1\nPORT=80\n');
   return node;
 }
 
 it('runs a containerized web server with its sidekick, and stops them together', async () => {
-  await using node = world();
-  const words = ['kill web-1', 'rm web-1', 'pull example/web:1.4.2', 'stop web-1'];
-  const run = 'run --name web-1 -p 10.0.0.1:80:80 example/web:1.4.2';
+  await using node = nodeWithFixtureUnits();
+  const shortLivedCommands = ['kill web-1', 'rm web-1', 'pull example/web:1.4.2', 'stop web-1'];
+  const runCommand = 'run --name web-1 -p 10.0.0.1:80:80 example/web:1.4.2';
   const start = node.processes.start.bind(node.processes);
   node.processes.start = (request) => {
     const started = start(request);
     // Every command of the fake exits immediately, except the one that runs the image.
-    if (words.includes(request.words.join(' '))) node.processes.endLast({ code: 0 });
+    if (shortLivedCommands.includes(request.words.join(' '))) node.processes.endLast({ code: 0 });
     return started;
   };
   node.processes.ends('/usr/bin/etcdctl', {});
@@ -35,7 +36,7 @@ it('runs a containerized web server with its sidekick, and stops them together',
     'start /opt/bin/image kill web-1',
     'start /opt/bin/image rm web-1',
     'start /opt/bin/image pull example/web:1.4.2',
-    `start /opt/bin/image ${run}`,
+    `start /opt/bin/image ${runCommand}`,
     script,
     'start /usr/bin/etcdctl rm /services/web/1',
     'SIGTERM /bin/sh',
@@ -48,7 +49,7 @@ it('runs a containerized web server with its sidekick, and stops them together',
 });
 
 it('starts a service after the oneshot that prepares it, and splits its options into arguments', async () => {
-  await using node = world();
+  await using node = nodeWithFixtureUnits();
   for (const path of ['/bin/install', '/bin/rm', '/bin/kill']) node.processes.ends(path, {});
 
   expect(await node.supervisor.start('watch.service')).toBe('done');
@@ -67,7 +68,7 @@ it('starts a service after the oneshot that prepares it, and splits its options 
 });
 
 it('skips a registry that runs in Docker, with the line and the reason', async () => {
-  await using node = world();
+  await using node = nodeWithFixtureUnits();
 
   expect(await node.supervisor.start('registry.service')).toBe('skipped');
   expect(node.reasonOf('registry.service')).toBe(

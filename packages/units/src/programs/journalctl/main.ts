@@ -2,15 +2,15 @@
 import { noNode, surroundingsOf } from '../program.js';
 import { runJournalctl } from './run.js';
 
-const end = new AbortController();
-process.once('SIGINT', () => end.abort());
+const controller = new AbortController();
+process.once('SIGINT', () => controller.abort());
 // The reader has closed the pipe.
 process.stdout.on('error', () => process.exit(0));
 
-const surroundings = surroundingsOf(process);
-if (surroundings === undefined) {
+const context = surroundingsOf(process);
+if (context === undefined) {
   process.stderr.write(`journalctl: ${noNode}\n`);
   process.exitCode = 1;
 } else {
-  process.exitCode = await runJournalctl(process.argv.slice(2), surroundings, end.signal);
+  process.exitCode = await runJournalctl(process.argv.slice(2), context, controller.signal);
 }

@@ -7,7 +7,7 @@ import { JournalReader, inOrder, lastEntries } from '../journal-reader.js';
 import { UsageError, expandNames, parseWords, runProgramOf } from '../program.js';
 import type { Surroundings } from '../program.js';
 
-const followMs = 200;
+const followIntervalMs = 200;
 const boolean = { type: 'boolean' } as const;
 
 const options = {
@@ -27,21 +27,22 @@ const options = {
 
 /** Returns the exit code. With --follow, runs until `signal` is aborted. */
 export function runJournalctl(
-  words: readonly string[],
-  surroundings: Surroundings,
+  args: readonly string[],
+  context: Surroundings,
   signal: AbortSignal,
 ): Promise<number> {
-  return runProgramOf('journalctl', surroundings, async () => {
-    const { values, positionals } = parseWords(words, options);
+  return runProgramOf('journalctl', context, async () => {
+    const { values, positionals } = parseWords(args, options);
     if (positionals.length > 0)
       throw new UsageError(`matching by field is not supported: ${positionals[0]}`);
-    const format = formatOf(values.output);
-    const count = countOf(values.lines ?? (values.follow === true ? '10' : 'all'));
-    const { control, clock, hostname, stdout } = surroundings;
-    const known = await control.logs.names();
-    const units = values.unit === undefined ? known : [...new Set(expandNames(values.unit, known))];
+    const format = parseFormat(values.output);
+    const count = parseLineCount(values.lines ?? (values.follow === true ? '10' : 'all'));
+    const { control, clock, hostname, stdout } = context;
+    const loggedUnits = await control.logs.names();
+    const units =
+      values.unit === undefined ? loggedUnits : [...new Set(expandNames(values.unit, loggedUnits))];
     const isFollowing = values.follow === true;
-    const logs = new Logs(control.logs, clock, !isFollowing);
+    const logs = new MultiUnitReader(control.logs, clock, !isFollowing);
     const print = (entries: readonly Entry[]): void =>
       stdout(entries.map((entry) => `${formatEntry(entry, format, hostname)}\n`).join(''));
     let isEmpty = true;
@@ -60,7 +61,7 @@ export function runJournalctl(
       return 0;
     }
     while (!signal.aborted) {
-      await clock.sleep(followMs, { signal }).catch(() => undefined);
+      await clock.sleep(followIntervalMs, { signal }).catch(() => undefined);
       const followed = values.unit === undefined ? await control.logs.names() : units;
       for await (const entries of logs.more(followed)) print(entries);
     }
@@ -69,17 +70,17 @@ export function runJournalctl(
 }
 
 /** Reads the logs of several units, and remembers the position in each. */
-class Logs {
+class MultiUnitReader {
   readonly #logs: NodeControl['logs'];
   readonly #clock: Clock;
   /** If set, nothing will be read later, so an unterminated last line is included. */
-  readonly #isLast: boolean;
+  readonly #isFinalRead: boolean;
   readonly #readers = new Map<string, JournalReader>();
 
-  constructor(logs: NodeControl['logs'], clock: Clock, isLast: boolean) {
+  constructor(logs: NodeControl['logs'], clock: Clock, isFinalRead: boolean) {
     this.#logs = logs;
     this.#clock = clock;
-    this.#isLast = isLast;
+    this.#isFinalRead = isFinalRead;
   }
 
   /** Yields the entries that have not been read yet. */
@@ -88,7 +89,7 @@ class Logs {
     const readers = units.map((unit) => {
       const reader = this.#readers.get(unit) ?? new JournalReader(this.#logs, unit);
       this.#readers.set(unit, reader);
-      return reader.read(now, this.#isLast);
+      return reader.read(now, this.#isFinalRead);
     });
     return inOrder(readers);
   }
@@ -98,28 +99,28 @@ class Logs {
     units: readonly string[],
     count: number,
   ): Promise<{ readonly entries: readonly Entry[]; readonly hasAny: boolean }> {
-    const how = { count, now: this.#clock.wallTime(), isLast: this.#isLast };
-    let found: readonly Entry[] = [];
+    const readOptions = { count, now: this.#clock.wallTime(), isLast: this.#isFinalRead };
+    let allEntries: readonly Entry[] = [];
     for (const unit of units) {
-      const { entries, reader } = await lastEntries(this.#logs, unit, how);
+      const { entries, reader } = await lastEntries(this.#logs, unit, readOptions);
       this.#readers.set(unit, reader);
-      found = found.concat(entries);
+      allEntries = allEntries.concat(entries);
     }
-    const sorted = [...found].sort((a, b) => a.time - b.time);
-    return { entries: count === 0 ? [] : sorted.slice(-count), hasAny: found.length > 0 };
+    const sorted = [...allEntries].sort((a, b) => a.time - b.time);
+    return { entries: count === 0 ? [] : sorted.slice(-count), hasAny: allEntries.length > 0 };
   }
 }
 
-function formatOf(word = 'short'): Format {
-  const found = formats.find((format) => format === word);
-  if (found !== undefined) return found;
+function parseFormat(text = 'short'): Format {
+  const match = formats.find((format) => format === text);
+  if (match !== undefined) return match;
   throw new Error(
-    `Unknown output format '${word}'. This journalctl supports ${formats.join(', ')}.`,
+    `Unknown output format '${text}'. This journalctl supports ${formats.join(', ')}.`,
   );
 }
 
-function countOf(word: string): number {
-  if (word === 'all') return Infinity;
-  if (/^\d+$/.test(word)) return Number(word);
-  throw new Error(`Failed to parse lines '${word}'`);
+function parseLineCount(text: string): number {
+  if (text === 'all') return Infinity;
+  if (/^\d+$/.test(text)) return Number(text);
+  throw new Error(`Failed to parse lines '${text}'`);
 }

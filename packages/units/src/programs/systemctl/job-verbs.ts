@@ -5,10 +5,10 @@ import { expandNames } from '../program.js';
 import { requireWords } from './options.js';
 import type { Asked, Verb } from './options.js';
 
-const codes = { failed: 1, notApplicable: 3, notFound: 5 } as const;
+const exitCodes = { failed: 1, notApplicable: 3, notFound: 5 } as const;
 
 /** systemctl's wording for each unit result. */
-const reasons: Readonly<Record<string, string>> = {
+const failureReasons: Readonly<Record<string, string>> = {
   'exit-code': 'the control process exited with error code',
   signal: 'a fatal signal was delivered to the control process',
   'core-dump': 'a fatal signal was delivered causing the control process to dump core',
@@ -27,41 +27,44 @@ export const jobVerbs: Readonly<Record<string, Verb>> = {
       'try-restart',
       'reload-or-restart',
       'reload-or-try-restart',
-    ].map((command) => [command, (asked: Asked) => runJobs(command, requireWords(asked), asked)]),
+    ].map((command) => [
+      command,
+      (context: Asked) => runJobs(command, requireWords(context), context),
+    ]),
   ),
-  condrestart: (asked) => runJobs('try-restart', requireWords(asked), asked),
+  condrestart: (context) => runJobs('try-restart', requireWords(context), context),
   'reset-failed': resetFailed,
 };
 
 /** Runs all jobs concurrently, as systemctl does. The last failure determines the exit code. */
 export async function runJobs(
   command: string,
-  words: readonly string[],
-  asked: Asked,
+  args: readonly string[],
+  context: Asked,
 ): Promise<number> {
-  const known = (await asked.control.units.states()).map(({ name }) => name);
-  const codesOf = expandNames(words, known).map((name) => runJob(command, name, asked));
-  return (await Promise.all(codesOf)).findLast((code) => code !== 0) ?? 0;
+  const knownNames = (await context.control.units.states()).map(({ name }) => name);
+  const jobs = expandNames(args, knownNames).map((name) => runJob(command, name, context));
+  return (await Promise.all(jobs)).findLast((code) => code !== 0) ?? 0;
 }
 
-async function runJob(command: string, name: string, asked: Asked): Promise<number> {
-  const { control, options, stderr } = asked;
-  const [before] = await control.units.states([name]);
-  const refused = before && refusalOf(command, before);
-  if (command === 'reload' && refused === undefined) {
-    if (before?.activeState !== 'active') {
+async function runJob(command: string, name: string, context: Asked): Promise<number> {
+  const { control, options, stderr } = context;
+  const [status] = await control.units.states([name]);
+  const rejection = status && findRejection(command, status);
+  if (command === 'reload' && rejection === undefined) {
+    if (status?.activeState !== 'active') {
       stderr(`${name} is not active, cannot reload.\n`);
-      return codes.failed;
+      return exitCodes.failed;
     }
-    if (!(await canReload(name, asked))) {
-      const why = `Job type reload is not applicable for unit ${name}.`;
-      stderr(`Failed to reload ${name}: ${why}\n`);
-      return codes.notApplicable;
+    if (!(await canReload(name, context))) {
+      const message = `Job type reload is not applicable for unit ${name}.`;
+      stderr(`Failed to reload ${name}: ${message}\n`);
+      return exitCodes.notApplicable;
     }
   }
-  if (refused !== undefined) {
-    stderr(`Failed to ${command} ${name}: ${refused.why}\n`);
-    return refused.code;
+  if (rejection !== undefined) {
+    stderr(`Failed to ${command} ${name}: ${rejection.why}\n`);
+    return rejection.code;
   }
   const job = control.units.command(command, name);
   if (options['no-block'] === true) {
@@ -72,24 +75,24 @@ async function runJob(command: string, name: string, asked: Asked): Promise<numb
   }
   const result = await job;
   // A unit whose condition is not met is skipped, which counts as success.
-  if (result === 'done' || (result === 'skipped' && (await isLoaded(name, asked)))) return 0;
-  stderr(`${await explain(name, result, asked)}\n`);
-  return codes.failed;
+  if (result === 'done' || (result === 'skipped' && (await isLoaded(name, context)))) return 0;
+  stderr(`${await explainFailure(name, result, context)}\n`);
+  return exitCodes.failed;
 }
 
-function refusalOf(
+function findRejection(
   command: string,
   { name, loadState, activeState, reason }: UnitStatus,
 ): { readonly why: string; readonly code: number } | undefined {
   if (loadState === 'not-found' && activeState === 'inactive') {
-    const how = command === 'stop' ? 'loaded' : 'found';
-    return { why: `Unit ${name} not ${how}.`, code: codes.notFound };
+    const missingState = command === 'stop' ? 'loaded' : 'found';
+    return { why: `Unit ${name} not ${missingState}.`, code: exitCodes.notFound };
   }
   if (command === 'stop') return undefined;
-  if (loadState === 'masked') return { why: `Unit ${name} is masked.`, code: codes.failed };
+  if (loadState === 'masked') return { why: `Unit ${name} is masked.`, code: exitCodes.failed };
   if (loadState !== 'loaded') {
-    const why = `Unit ${name} has a bad unit file setting${reason === undefined ? '' : `: ${reason}`}.`;
-    return { why, code: codes.failed };
+    const message = `Unit ${name} has a bad unit file setting${reason === undefined ? '' : `: ${reason}`}.`;
+    return { why: message, code: exitCodes.failed };
   }
   return undefined;
 }
@@ -104,33 +107,33 @@ async function isLoaded(name: string, { control }: Asked): Promise<boolean> {
   return unit?.loadState === 'loaded';
 }
 
-async function explain(name: string, result: string, { control }: Asked): Promise<string> {
+async function explainFailure(name: string, result: string, { control }: Asked): Promise<string> {
   if (result === 'canceled') return `Job for ${name} canceled.`;
   if (result === 'dependency') return `A dependency job for ${name} failed.`;
   const [unit] = await control.units.states([name]);
-  const why = reasons[unit?.result ?? ''] ?? unit?.reason ?? 'it is not running';
+  const reason = failureReasons[unit?.result ?? ''] ?? unit?.reason ?? 'it is not running';
   return (
-    `Job for ${name} failed because ${why}.\n` +
+    `Job for ${name} failed because ${reason}.\n` +
     `See "systemctl status ${name}" and "journalctl -xeu ${name}" for details.`
   );
 }
 
-async function resetFailed({ control, words, stderr }: Asked): Promise<number> {
+async function resetFailed({ control, words: args, stderr }: Asked): Promise<number> {
   const units = await control.units.states();
   const failed = units.filter(({ activeState }) => activeState === 'failed');
-  if (words.length === 0) {
+  if (args.length === 0) {
     for (const { name } of failed) await control.units.command('reset-failed', name);
     return 0;
   }
   let code = 0;
-  const known = units.map(({ name }) => name);
-  for (const name of expandNames(words, known)) {
+  const knownNames = units.map(({ name }) => name);
+  for (const name of expandNames(args, knownNames)) {
     try {
-      if (!known.includes(name)) throw new Error(`Unit ${name} not loaded.`);
+      if (!knownNames.includes(name)) throw new Error(`Unit ${name} not loaded.`);
       await control.units.command('reset-failed', name);
     } catch (error) {
       stderr(`Failed to reset failed state of unit ${name}: ${errorMessage(error)}\n`);
-      code = codes.failed;
+      code = exitCodes.failed;
     }
   }
   return code;

@@ -18,8 +18,8 @@ ACTIVE = The high-level unit activation state, i.e. generalization of SUB.
 SUB    = The low-level unit activation state, values depend on unit type.
 `;
 
-async function listUnits(asked: Asked): Promise<number> {
-  const { control, options, stdout } = asked;
+async function listUnits(context: Asked): Promise<number> {
+  const { control, options, stdout } = context;
   const states = options.failed === true ? ['failed'] : listed(options.state);
   const isShown = ({ loadState, activeState, subState }: UnitStatus): boolean => {
     if (states !== undefined) {
@@ -28,23 +28,23 @@ async function listUnits(asked: Asked): Promise<number> {
     return options.all === true || activeState !== 'inactive';
   };
   const units = (await control.units.states()).filter(
-    (unit) => isAsked(unit.name, asked) && isShown(unit),
+    (unit) => matchesFilters(unit.name, context) && isShown(unit),
   );
   const isPlain = options.plain === true;
   const rows = units.map((unit) => [
-    ...(isPlain ? [] : [needsLook(unit) ? '●' : ' ']),
+    ...(isPlain ? [] : [needsAttention(unit) ? '●' : ' ']),
     unit.name,
     unit.loadState,
     unit.activeState,
     unit.subState,
     unit.description,
   ]);
-  const head = [...(isPlain ? [] : [' ']), 'UNIT', 'LOAD', 'ACTIVE', 'SUB', 'DESCRIPTION'];
-  if (!printTable(asked, head, rows)) return 0;
+  const header = [...(isPlain ? [] : [' ']), 'UNIT', 'LOAD', 'ACTIVE', 'SUB', 'DESCRIPTION'];
+  if (!printTable(context, header, rows)) return 0;
   if (units.length > 0) stdout(legend);
-  const isAll = options.all === true || states !== undefined;
-  const more = isAll ? '' : ' Pass --all to see loaded but inactive units, too.';
-  stdout(`${units.length} loaded units listed.${more}\n`);
+  const showsInactive = options.all === true || states !== undefined;
+  const hint = showsInactive ? '' : ' Pass --all to see loaded but inactive units, too.';
+  stdout(`${units.length} loaded units listed.${hint}\n`);
   if (states === undefined) {
     stdout("To show all installed unit files use 'systemctl list-unit-files'.\n");
   }
@@ -52,16 +52,16 @@ async function listUnits(asked: Asked): Promise<number> {
 }
 
 /** Sorts the timers by their next elapse. */
-async function listTimers(asked: Asked): Promise<number> {
-  const { control, options, stdout, clock, words } = asked;
+async function listTimers(context: Asked): Promise<number> {
+  const { control, options, stdout, clock, words: args } = context;
   const now = clock.wallTime();
-  const isNamed = (name: string): boolean =>
-    words.length === 0 ||
-    words.some((word) =>
-      [name, name.replace(/\.timer$/, '')].some((one) => patternOf(word).test(one)),
+  const matchesArgs = (name: string): boolean =>
+    args.length === 0 ||
+    args.some((pattern) =>
+      [name, name.replace(/\.timer$/, '')].some((candidate) => patternOf(pattern).test(candidate)),
     );
   const timers = (await control.units.states())
-    .filter(({ name }) => name.endsWith('.timer') && isNamed(name))
+    .filter(({ name }) => name.endsWith('.timer') && matchesArgs(name))
     .filter(({ activeState }) => options.all === true || activeState === 'active')
     .sort((a, b) => (a.trigger?.next ?? Infinity) - (b.trigger?.next ?? Infinity) || 0);
   const rows = timers.map(({ name, trigger }) => {
@@ -73,22 +73,22 @@ async function listTimers(asked: Asked): Promise<number> {
       unit,
     ];
   });
-  const head = ['NEXT', 'LEFT', 'LAST', 'PASSED', 'UNIT', 'ACTIVATES'];
-  if (!printTable(asked, head, rows)) return 0;
+  const header = ['NEXT', 'LEFT', 'LAST', 'PASSED', 'UNIT', 'ACTIVATES'];
+  if (!printTable(context, header, rows)) return 0;
   stdout(`\n${timers.length} timers listed.\n`);
   if (options.all !== true) stdout('Pass --all to see loaded but inactive timers, too.\n');
   return 0;
 }
 
-function needsLook({ loadState, activeState }: UnitStatus): boolean {
+function needsAttention({ loadState, activeState }: UnitStatus): boolean {
   return loadState !== 'loaded' || activeState === 'failed';
 }
 
-async function listUnitFiles(asked: Asked): Promise<number> {
-  const { control, options, stdout } = asked;
+async function listUnitFiles(context: Asked): Promise<number> {
+  const { control, options, stdout } = context;
   const states = listed(options.state);
   const files = (await control.files.list()).filter(
-    ({ name, state }) => isAsked(name, asked) && (states?.includes(state) ?? true),
+    ({ name, state }) => matchesFilters(name, context) && (states?.includes(state) ?? true),
   );
   // Without a preset file, systemd enables everything.
   const rows = files.map(({ name, state }) => [
@@ -96,16 +96,16 @@ async function listUnitFiles(asked: Asked): Promise<number> {
     state,
     /^(enabled|disabled)/.test(state) ? 'enabled' : '-',
   ]);
-  if (!printTable(asked, ['UNIT FILE', 'STATE', 'PRESET'], rows)) return 0;
+  if (!printTable(context, ['UNIT FILE', 'STATE', 'PRESET'], rows)) return 0;
   stdout(`\n${files.length} unit files listed.\n`);
   return files.length === 0 ? 1 : 0;
 }
 
 /** Whether the unit matches --type and the patterns that follow the verb. */
-function isAsked(name: string, { words, options }: Asked): boolean {
+function matchesFilters(name: string, { words: args, options }: Asked): boolean {
   const types = listed(options.type);
   if (types !== undefined && !types.some((type) => name.endsWith(`.${type}`))) return false;
-  return words.length === 0 || words.some((word) => patternOf(unitNameOf(word)).test(name));
+  return args.length === 0 || args.some((pattern) => patternOf(unitNameOf(pattern)).test(name));
 }
 
 type Row = readonly string[];
@@ -114,9 +114,9 @@ type Row = readonly string[];
  * Pads each column except the last to its longest cell. Returns false with --no-legend, when no
  * footer should follow.
  */
-function printTable({ options, stdout }: Asked, head: Row, body: readonly Row[]): boolean {
+function printTable({ options, stdout }: Asked, header: Row, body: readonly Row[]): boolean {
   const hasLegend = options['no-legend'] !== true;
-  const rows = hasLegend ? [head, ...body] : body;
+  const rows = hasLegend ? [header, ...body] : body;
   const widths: number[] = [];
   for (const row of rows) {
     row.forEach((text, i) => (widths[i] = Math.max(widths[i] ?? 0, text.length)));

@@ -5,10 +5,10 @@ import { runSystemctl } from './run.js';
 // The reader has closed the pipe.
 process.stdout.on('error', () => process.exit(0));
 
-const surroundings = surroundingsOf(process);
-if (surroundings === undefined) {
+const context = surroundingsOf(process);
+if (context === undefined) {
   process.stderr.write(`systemctl: ${noNode}\n`);
   process.exit(1);
 }
 // Exit explicitly, because a job started with --no-block still holds its connection open.
-process.exit(await runSystemctl(process.argv.slice(2), surroundings));
+process.exit(await runSystemctl(process.argv.slice(2), context));

@@ -41,7 +41,7 @@ export type Asked = Surroundings & {
 };
 
 /** Resolves with the exit code. */
-export type Verb = (asked: Asked) => Promise<number>;
+export type Verb = (context: Asked) => Promise<number>;
 
 /** Treats `a,b` like a repeated option. Returns undefined if the option was not given. */
 export function listed(values: readonly string[] | undefined): readonly string[] | undefined {
@@ -49,7 +49,7 @@ export function listed(values: readonly string[] | undefined): readonly string[]
 }
 
 /** Throws if no unit is named. */
-export function requireWords({ words }: Asked): readonly string[] {
-  if (words.length === 0) throw new Error('Too few arguments.');
-  return words;
+export function requireWords({ words: args }: Asked): readonly string[] {
+  if (args.length === 0) throw new Error('Too few arguments.');
+  return args;
 }

@@ -9,15 +9,18 @@ import type { Asked, Verb } from './options.js';
 import { stateVerbs } from './state-verbs.js';
 
 const powerVerbs: Readonly<Record<string, Verb>> = {
-  reboot: (asked) => begin(asked, () => asked.control.power.reboot()),
-  poweroff: (asked) => begin(asked, () => asked.control.power.turnOff()),
-  halt: (asked) => begin(asked, () => asked.control.power.turnOff()),
+  reboot: (context) => runPowerAction(context, () => context.control.power.reboot()),
+  poweroff: (context) => runPowerAction(context, () => context.control.power.turnOff()),
+  halt: (context) => runPowerAction(context, () => context.control.power.turnOff()),
 };
 
 /** Rejects arguments, which would be either meant for the firmware or a mistake. */
-async function begin({ words }: Asked, act: () => Promise<void>): Promise<number> {
-  if (words.length > 0) throw new Error('Too many arguments.');
-  await act();
+async function runPowerAction(
+  { words: args }: Asked,
+  action: () => Promise<void>,
+): Promise<number> {
+  if (args.length > 0) throw new Error('Too many arguments.');
+  await action();
   return 0;
 }
 
@@ -26,7 +29,7 @@ const verbs = new Map<string, Verb>(
 );
 
 /** Verbs of systemctl that require a real systemd. */
-const foreign = new Set(
+const unsupportedVerbs = new Set(
   (
     'kill isolate clean freeze thaw edit revert link preset preset-all set-property set-default ' +
     'get-default add-wants add-requires list-dependencies list-jobs list-machines list-sockets ' +
@@ -38,21 +41,18 @@ const foreign = new Set(
 );
 
 /** Returns the exit code. */
-export function runSystemctl(
-  words: readonly string[],
-  surroundings: Surroundings,
-): Promise<number> {
-  return runProgramOf('systemctl', surroundings, () => {
-    const { values, positionals } = parseWords(words, options);
+export function runSystemctl(args: readonly string[], context: Surroundings): Promise<number> {
+  return runProgramOf('systemctl', context, () => {
+    const { values, positionals } = parseWords(args, options);
     if (values.help === true) {
       const names = [...verbs.keys()].join(' ');
-      surroundings.stdout(`systemctl [OPTIONS] COMMAND UNIT...\n\nCommands: ${names}\n`);
+      context.stdout(`systemctl [OPTIONS] COMMAND UNIT...\n\nCommands: ${names}\n`);
       return Promise.resolve(0);
     }
     const [name = 'list-units', ...rest] = positionals;
     const verb = verbs.get(name);
-    if (verb !== undefined) return verb({ ...surroundings, words: rest, options: values });
-    if (!foreign.has(name)) throw new Error(`Unknown command verb ${name}.`);
+    if (verb !== undefined) return verb({ ...context, words: rest, options: values });
+    if (!unsupportedVerbs.has(name)) throw new Error(`Unknown command verb ${name}.`);
     throw new UsageError(`${name} requires systemd; use --runtime docker`);
   });
 }

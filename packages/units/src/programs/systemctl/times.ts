@@ -5,8 +5,8 @@ export function timeStamp(time: number): string {
   const date = new Date(time);
   const [weekday = '', , day = '', year = '', clock = ''] = date.toString().split(' ');
   const month = String(date.getMonth() + 1).padStart(2, '0');
-  const names = date.toLocaleDateString('en-GB', { timeZoneName: 'short' });
-  return `${weekday} ${year}-${month}-${day} ${clock} ${names.split(' ').at(-1) ?? ''}`;
+  const localized = date.toLocaleDateString('en-GB', { timeZoneName: 'short' });
+  return `${weekday} ${year}-${month}-${day} ${clock} ${localized.split(' ').at(-1) ?? ''}`;
 }
 
 const second = 1000;
@@ -16,21 +16,21 @@ const day = 24 * hour;
 
 /** For example, `637ms ago`, `1min 5s ago` or `2 days ago`. */
 export function ago(ms: number): string {
-  return `${roughly(ms)} ago`;
+  return `${formatDuration(ms)} ago`;
 }
 
 /** For example, `10h left`. */
 export function left(ms: number): string {
-  return `${roughly(ms)} left`;
+  return `${formatDuration(ms)} left`;
 }
 
-function roughly(ms: number): string {
-  const whole = (unit: number, within = Infinity): number => Math.floor((ms % within) / unit);
-  if (ms >= 2 * day) return `${whole(day)} days`;
-  if (ms >= day) return `1 day ${whole(hour, day)}h`;
-  if (ms >= 5 * hour) return `${whole(hour)}h`;
-  if (ms >= hour) return `${whole(hour)}h ${whole(minute, hour)}min`;
-  if (ms >= 5 * minute) return `${whole(minute)}min`;
-  if (ms >= minute) return `${whole(minute)}min ${whole(second, minute)}s`;
-  return ms >= second ? `${whole(second)}s` : `${Math.max(0, Math.floor(ms))}ms`;
+function formatDuration(ms: number): string {
+  const count = (unit: number, modulus = Infinity): number => Math.floor((ms % modulus) / unit);
+  if (ms >= 2 * day) return `${count(day)} days`;
+  if (ms >= day) return `1 day ${count(hour, day)}h`;
+  if (ms >= 5 * hour) return `${count(hour)}h`;
+  if (ms >= hour) return `${count(hour)}h ${count(minute, hour)}min`;
+  if (ms >= 5 * minute) return `${count(minute)}min`;
+  if (ms >= minute) return `${count(minute)}min ${count(second, minute)}s`;
+  return ms >= second ? `${count(second)}s` : `${Math.max(0, Math.floor(ms))}ms`;
 }
